@@ -4,6 +4,7 @@ import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import type { Releases } from '@idunn/client';
 import { makeFleet } from './lib/fleet.ts';
 import { addSite, sitePorts, visit } from './lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
@@ -15,6 +16,13 @@ import { until } from './lib/until.ts';
 // Idunn asks no DNS server for these names.
 const [SHOP, GHOST, DOCS] = ['shop.localhost', 'ghost.localhost', 'docs.localhost'];
 
+/** A call of the API only begins a deployment, and the next change is refused until that has ended. */
+const settled = ({ client }: Awaited<ReturnType<typeof makeFleet>>): Promise<unknown> =>
+  until(
+    () => client.status(),
+    (status) => status.ok && status.value.targets.every((one) => one.transaction === null && one.queued.length === 0),
+  );
+
 test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD }, async (t) => {
   const fleet = await makeFleet(t);
   const ports = sitePorts(fleet);
@@ -23,6 +31,7 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
   // The others join the addresses of this one.
   await addSite(fleet, 'shop', [SHOP], true);
   await addStaticSite(fleet, 'docs', `listen = { port = ${ports.tlsPort - 1} }`);
+  await addStaticSite(fleet, 'wiki', `listen = { port = ${ports.tlsPort - 2} }`);
   await fleet.daemon();
   const idunn = async (expected: number, ...words: readonly string[]): Promise<string> => {
     const { code, out, err } = await fleet.idunn(...words);
@@ -56,6 +65,24 @@ test('domains and a password for live services', { skip: NO_PEBBLE || NO_SSHD },
       await idunn(0, 'domain', 'list', 'ghostlight'),
       /live; redirects to ghost\S+\n.*\n.*has a certificate/,
     );
+  });
+
+  await t.test('five more changes push out no earlier code', async () => {
+    for (const target of ['ghostlight', 'wiki']) {
+      const retained = async (): Promise<string[]> => {
+        const { releases } = JSON.parse(await idunn(0, 'release', 'list', target, '--json')) as Releases;
+        return releases.map(({ transaction }) => transaction);
+      };
+      if (target === 'wiki') await fleet.up(target);
+      const oldest = (await retained()).at(-1);
+      for (const user of 'abcde') {
+        await fleet.client.setPassword(target, { login: { user, password: 'quince jam' } });
+        await settled(fleet);
+      }
+      const kept = await retained();
+      assert.deepEqual([kept.length, kept.at(-1)], [target === 'wiki' ? 2 : 3, oldest]);
+      await idunn(0, 'password', 'remove', target);
+    }
   });
 
   await t.test('a rollback goes to the code before, and keeps the domains', async () => {
@@ -113,11 +140,7 @@ test('on an agent’s machine, a rollback keeps a domain and a password', { skip
   await succeeds('up', 'ghostlight');
   await succeeds('domain', 'add', 'ghostlight', GHOST);
   await fleet.client.setPassword('ghostlight', { login: { user: 'guest', password: 'quince jam' } });
-  // The call only begins a deployment, and a rollback is refused until that has ended.
-  await until(
-    () => fleet.client.status(),
-    (status) => status.ok && status.value.targets.every((one) => one.transaction === null && one.queued.length === 0),
-  );
+  await settled(fleet);
   const output = await succeeds('rollback', 'ghostlight', '--json');
   assert.match(output, new RegExp(`"outcome":"admitted".*"revision":"${revision}"`));
   assert.equal((await visit(fleet, GHOST, await pebble.root())).status, 401);

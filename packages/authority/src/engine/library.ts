@@ -1,7 +1,7 @@
 import type { Digest } from '@idunn/kernel';
 import type { AnyPlan, Plan } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../records/content.ts';
-import type { TargetRecord } from '../records/target.ts';
+import type { Admission, TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { Journal } from './journal.ts';
 
@@ -71,7 +71,9 @@ export class Library {
 
   async shelf({ state, request }: TransactionRecord, { admitted, stranded, admissions }: TargetRecord): Promise<Shelf> {
     const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
-    const shelf = await this.#fill([state, admitted, stranded, isChoosing && admissions]);
+    const named = await this.#fill([state, admitted, stranded, isChoosing && admissions]);
+    const repeated = repeatedPlans(admissions ?? []).map((plan) => ({ plan }));
+    const shelf = repeated.length === 0 ? named : { ...named, retainedPlans: (await this.#fill(repeated)).plans };
     if (shelf.whole) this.#shelves.set(state, { admitted, stranded, shelf });
     return shelf;
   }
@@ -95,7 +97,12 @@ export class Library {
   }
 }
 
+/** The plans of the releases that share their commit with another. Only these can differ in nothing but domains. */
+const repeatedPlans = (all: readonly Admission[]): Digest[] =>
+  all.filter((one) => all.some((other) => other !== one && other.revision === one.revision)).map(({ plan }) => plan);
+
 export interface Shelf {
+  readonly retainedPlans?: Readonly<Record<Digest, Plan>>;
   readonly plans: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, SealedIncarnationRecord>>;
 }

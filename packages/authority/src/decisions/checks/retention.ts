@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
+import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/release';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import { deployableOf } from '../../records/replica.ts';
 import { type Admission, type Admitted, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';
@@ -61,12 +61,34 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
     .map((one): Admission => (recent.has(one.release) ? one : { ...one, beforeMove: true }));
   const plan = planOf(e, admitted.plan);
   const limit = Math.max(limitOf(plan), others.length < before.length ? before.length : 0);
-  const admissions = [{ ...admissionFor(admitted, plan.state), ...stampOf(e.home) }, ...others].slice(0, limit);
+  const all = [{ ...admissionFor(admitted, plan.state), ...stampOf(e.home) }, ...others];
+  const admissions = newestVersions(all, limit, { ...e.retainedPlans, ...e.plans });
   const served = new Set([admitted, ...before].map(({ release }) => release));
   return {
     admissions,
-    retained: target.retained.filter((kept) => !served.has(kept)).slice(0, limit - admissions.length),
+    retained: target.retained.filter((kept) => !served.has(kept)).slice(0, Math.max(0, limit - admissions.length)),
   };
+}
+
+/**
+ * The releases of the newest `limit` versions. Neighbours that differ only in their domains or password are one
+ * version. It keeps its first release, which the watch and the timeline name, and its last, which a rollback chooses.
+ */
+export function newestVersions<Release extends { readonly plan: Digest }>(
+  releases: readonly Release[],
+  limit: number,
+  plans: Readonly<Record<Digest, AnyPlan>>,
+): Release[] {
+  const kept: Release[] = [];
+  let versions = 0;
+  for (const release of releases) {
+    const isLike = (other?: Release): boolean => differsOnlyInDomains(plans[release.plan], other && plans[other.plan]);
+    if (!isLike(kept.at(-1))) versions += 1;
+    else if (isLike(kept.at(-2))) kept.pop();
+    if (versions > limit || kept.length === RETAINED_LIMIT) break;
+    kept.push(release);
+  }
+  return kept;
 }
 
 const limitOf = ({ retainReleases }: Plan): number => Math.min(retainReleases, RETAINED_LIMIT);

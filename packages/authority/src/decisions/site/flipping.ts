@@ -108,7 +108,7 @@ function flipped(tx: TransactionRecord, e: DeployEvidence, state: Flipping, unfi
   const { site, previous, carried } = state;
   const about = { previous, carried, transaction: tx.id, flippedAt: e.now };
   const newest = { ...site, ...about, ...(unfinished === undefined ? {} : { unfinished }) };
-  return { flips: withFlip(e.target, newest, sitePlan(e, site.plan)), retained: [], admissions: [] };
+  return { flips: withFlip(e.target, newest, sitePlan(e, site.plan), e.site?.plans), retained: [], admissions: [] };
 }
 
 /** Directories are deleted only after the record that no longer names them is durable (F4). */

@@ -3,14 +3,20 @@ import { type AnyPlan, differsOnlyInDomains, routeDriverOf, type StaticPlan } fr
 import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, RETAINED_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
+import { newestVersions } from '../checks/retention.ts';
 
 /** The flips to keep once `flip` is the newest. They are in commit order, never in clock order. */
-export function withFlip(target: TargetRecord, flip: SiteFlip, plan: StaticPlan): readonly SiteFlip[] {
+export function withFlip(
+  target: TargetRecord,
+  flip: SiteFlip,
+  plan: StaticPlan,
+  plans: Readonly<Record<string, AnyPlan>> = {},
+): readonly SiteFlip[] {
   const others = flipsOf(target).filter(({ directory }) => directory !== flip.directory);
   const finished = others.filter(({ unfinished }) => unfinished === undefined);
   // An abandoned flip never displaces a flip that served (F4).
-  const limit = flip.unfinished === undefined ? Math.max(2, plan.retainReleases) : RETAINED_LIMIT;
-  return [flip, ...finished].slice(0, Math.min(limit, RETAINED_LIMIT));
+  if (flip.unfinished !== undefined) return [flip, ...finished].slice(0, RETAINED_LIMIT);
+  return newestVersions([flip, ...finished], Math.max(2, plan.retainReleases), plans);
 }
 
 /** Chooses the flip for a rollback. `to` is a prefix of a directory name, build, commit or release. */

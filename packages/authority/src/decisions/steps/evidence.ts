@@ -114,6 +114,8 @@ export interface DeployEvidence extends CommonEvidence {
   /** Unused identifiers. An identifier is used up only when a decision persists it. */
   readonly fresh: { readonly activation: string; readonly nonce: string; readonly request: string };
   readonly plans: Readonly<Record<Digest, Plan>>;
+  /** The plans of the retained releases that share their commit with another. */
+  readonly retainedPlans?: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, { readonly expected: Expected; readonly release: SealedRelease }>>;
   readonly marks: Marks;
   readonly slots: Readonly<Record<string, ActivationEvidence>>;

@@ -26,7 +26,7 @@ export async function gather(
   restartWaits: boolean,
   runs: ReadonlyMap<string, TransactionRun>,
 ): Promise<DeployEvidence> {
-  const { plans, incarnations } =
+  const { plans, incarnations, retainedPlans } =
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
   const plan = currentPlan(run, plans);
   const context = core.reader;
@@ -79,6 +79,7 @@ export async function gather(
     fresh: core.fresh(),
     target,
     plans,
+    ...(retainedPlans && { retainedPlans }),
     incarnations,
     answers: run.effects.answers,
     marks: run.marks(firstWrites),

@@ -21,8 +21,8 @@ export function readSite(
   }
   const digest = state.phase === 'sealing' ? state.plan : state.phase === 'flipping' ? state.site.plan : null;
   const planned = state.phase === 'planned' ? plannedSite(effects.answers)?.plan : undefined;
-  const kept = state.phase === 'planned' ? flipsOf(target).map(({ plan }) => plan) : [];
-  const digests = digest === null ? kept : [digest];
+  const kept = state.phase === 'planned' || state.phase === 'flipping' ? flipsOf(target).map(({ plan }) => plan) : [];
+  const digests = digest === null ? kept : [digest, ...kept];
   if (planned === undefined && digests.length === 0) return null;
   return readLinkAndFreeze(core, digests, planned, state.phase === 'sealing');
 }
