@@ -25,7 +25,7 @@ import {
   withRehearsalTime,
 } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
-import { readHistory } from './api/history.ts';
+import { historyParts } from './api/history.ts';
 import { subjectsOf } from './api/ids.ts';
 import { readIncidents } from './api/incidents.ts';
 import { createRequesters } from './api/requester.ts';
@@ -214,7 +214,7 @@ export function apiParts(
     },
     verify,
     subjectsOf: (digits) => subjectsOf(store, digits),
-    history: (options, only) => readHistory(store, engine, options, only),
+    ...historyParts(store, engine),
     incidents: async (options) => [...(await readIncidents(store, engine, options))],
     hasLadder: () => fleet.last.fleet.ladder !== undefined,
     ladder: sharedRead(async () => {

@@ -24,6 +24,11 @@ export function renderFleetBackup(what: 'backed up' | 'intact', backup: FleetBac
   ];
 }
 
+export const LACKS_LOGINS = [
+  '  lacks',
+  'the dashboard’s logins: each person needs a new link (idunn people link NAME)',
+];
+
 export function renderFleetRestore(restore: FleetRestore, style: Style): string[] {
   const { backup, directory, resumes, kept, replaced } = restore;
   return [
@@ -31,7 +36,7 @@ export function renderFleetRestore(restore: FleetRestore, style: Style): string[
     ...table([
       ['  in', printable(directory)],
       ['  back', 'configuration, history, keys, stored secrets, certificates, freezes and holds'],
-      ['  lacks', 'the dashboard’s people and logins (idunn people invite NAME)'],
+      LACKS_LOGINS,
       ...kept.map((file) => [`  ${style.note('kept')}`, `${printable(file)}, which differs from that of the backup`]),
       ...(replaced === null ? [] : [['  aside', `the records and keys that were here: ${printable(replaced)}`]]),
     ]),

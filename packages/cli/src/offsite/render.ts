@@ -1,5 +1,6 @@
 import type { DeepReadonly, FleetRecovery, Offsite, OffsiteFetched, OffsiteRestore } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
+import { LACKS_LOGINS } from '../fleet/render-backup.ts';
 import { bytes, dateTimeOf, plural } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -87,6 +88,7 @@ export function renderRecovered({ restored, source }: FleetRecovery, style: Styl
     ...table([
       ['  from', printable(source)],
       ['  in', printable(directory)],
+      LACKS_LOGINS,
       ...kept.map((file) => [`  ${style.note('kept')}`, `${printable(file)}, which differs from that of the backup`]),
     ]),
   ];

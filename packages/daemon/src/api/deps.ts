@@ -168,6 +168,7 @@ export interface ApiParts {
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
   /** See `subjectsOf`. */
   subjectsOf?(digits: string): Promise<readonly string[]>;
+  lastRemoval?(target: string): Promise<HistoryEntry | null>;
   history(
     options: { subject?: string; limit: number; before?: number },
     only?: readonly string[],

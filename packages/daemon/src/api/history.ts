@@ -1,8 +1,29 @@
 import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
 import type { HistoryEntry, RecordStore } from '@idunn/kernel';
+import type { FastifyRequest } from 'fastify';
+import { lastRemovals } from '../tenants/removals.ts';
+import type { ApiParts } from './deps.ts';
+import { visitors } from './requester.ts';
 
 /** The page size for searching the history for one transaction's entries. */
 const PAGE_ENTRIES = 500;
+
+/** A person with only some services sees nothing of a removed service that had the same name. */
+export function historyParts(
+  store: Pick<RecordStore, 'history'>,
+  engine: Pick<EngineApi, 'transaction'>,
+): Pick<ApiParts, 'history' | 'lastRemoval'> {
+  const lastRemoval = lastRemovals(store);
+  const history: RecordStore['history'] = async (page) => {
+    const [entries, removal] = [await store.history(page), await lastRemoval(page?.subject ?? '')];
+    return entries.filter(({ sequence }) => sequence > (removal?.sequence ?? 0));
+  };
+  return { lastRemoval, history: (page, only) => readHistory(only ? { history } : store, engine, page, only) };
+}
+
+/** Until when a service's backups and incidents are hidden from the caller. 0 hides nothing. */
+export const hiddenUntilMs = async (parts: ApiParts, { raw }: FastifyRequest, target: string): Promise<number> =>
+  (visitors.get(raw)?.services?.includes(target) && (await parts.lastRemoval?.(target))?.atMs) || 0;
 
 /** Reads the history of the fleet, a subject or a transaction, newest first. `only` names the visible services. */
 export async function readHistory(

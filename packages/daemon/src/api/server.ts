@@ -23,6 +23,7 @@ import type { ApiParts } from './deps.ts';
 import { checkCommand, endingRoutes } from './ending-routes.ts';
 import type { EventLog } from './event-log.ts';
 import { eventsRoute } from './events-route.ts';
+import { hiddenUntilMs } from './history.ts';
 import { inspect } from './inspect.ts';
 import { jobsRoutes } from './jobs-route.ts';
 import { liveRoute } from './live-route.ts';
@@ -106,10 +107,13 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const status = await (target === undefined ? readStatus(parts) : readStatusOf(target));
     return ok(isGuest(request) ? { ...status, faults: [], incidents: [], batches: [], machines: [] } : status);
   });
-  serve('command', {}, async ({ body, by, signal }) => {
+  serve('command', {}, async ({ body, request, by, signal }) => {
     const known = 'target' in body ? await knows(body.target) : ok('known' as const);
     const named = 'transaction' in body ? await parts.engine.transaction(body.transaction) : null;
-    const found = body.kind === 'restore' && known.ok ? await withBackupPath(parts, body) : ok(body);
+    const found =
+      body.kind === 'restore' && known.ok
+        ? await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target))
+        : ok(body);
     if (!found.ok) return found;
     const command = { ...found.value, ...(named && { transaction: named.id }), ...(await by()) };
     const checked = await checkCommand(parts, command, known);
@@ -139,14 +143,19 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     inspect(parts, params.id, visitors.get(request.raw)?.sees === undefined && !isGuest(request)),
   );
   serve('verify', { knows }, ({ params, query, signal }) => parts.verify(params.target, query, signal));
-  serve('listIncidents', {}, async ({ query }) => {
+  serve('listIncidents', {}, async ({ query, request }) => {
     const { subject } = query;
     // The stops on the whole fleet belong to no target, and may be unreadable.
     const isKnown = subject === undefined || subject === WHOLE_FLEET || whereElse(parts, subject) !== null;
     const known = isKnown ? ok('known') : await knows(subject);
     if (!known.ok) return known;
     const { fleet } = await parts.version();
-    return ok({ schema: 'idunn.incidents/v1', fleet, incidents: await parts.incidents(query) });
+    const incidents = [];
+    for (const one of await parts.incidents(query)) {
+      if (!one.closedAt || Date.parse(one.since) >= (await hiddenUntilMs(parts, request, one.subject)))
+        incidents.push(one);
+    }
+    return ok({ schema: 'idunn.incidents/v1', fleet, incidents });
   });
   serve('getDoctor', {}, async () =>
     ok({

@@ -9,6 +9,7 @@ import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kern
 import { releaseDirectory } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
+import { DOMAIN_KEY, readDomain } from '../page/domain-record.ts';
 import { readRecord } from '../records.ts';
 import { checkFleet } from '../records-tool/records.ts';
 import { bindingFor, put } from '../testing/package-machines.ts';
@@ -42,7 +43,12 @@ test('a backup from before the region brings back no unclaimed service, batch or
   await store.commit({ mutations: keys.map((key) => ({ key, expect: 'any', next: golden(key.kind) })) });
   const remote = { ...golden('target'), target: 'far', machine: 'raven', state: { id: 'state-1' } };
   await store.commit({ mutations: [{ key: keyOf('target', 'far'), expect: 'any', next: remote }] });
-  const session = JSON.parse(readFileSync(new URL('../../golden/page-session-v1.json', import.meta.url), 'utf8'));
+  const [session, person, domain] = ['session', 'person', 'domain'].map((kind) =>
+    JSON.parse(readFileSync(new URL(`../../golden/page-${kind}-v1.json`, import.meta.url), 'utf8')),
+  );
+  const invited = { space: 'journal', kind: 'page-person', id: person.id } as const;
+  await store.commit({ mutations: [{ key: invited, expect: 'any', next: person }] });
+  await store.commit({ mutations: [{ key: DOMAIN_KEY, expect: 'any', next: domain }] });
   const login = { space: 'journal', kind: 'page-session', id: session.id } as const;
   await store.commit({ mutations: [{ key: login, expect: 'any', next: session }] });
   await store.close();
@@ -79,7 +85,9 @@ test('a backup from before the region brings back no unclaimed service, batch or
   });
   const target = await readRecord(anew, 'target', 'app');
   const far = await readRecord(anew, 'target', 'far');
+  const dashboard = [(await anew.get(invited))?.value, await readDomain(anew)];
   await anew.close();
+  assert.deepEqual(dashboard, [{ ...person, passkeys: [], invitation: null }, domain]);
   assert.deepEqual([far?.admitted, far?.machine, far?.state], [null, 'raven', remote.state]);
   assert.deepEqual([target?.admitted, target?.state], [null, {}]);
 

@@ -20,7 +20,7 @@ import { type Fleet, machineOfFiles, parseFleet, releaseDirectory, resolveDirect
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
-import { PAGE_KINDS } from '../page/record.ts';
+import { PAGE_KINDS, PERSON_KIND } from '../page/record.ts';
 import { listRecords } from '../records.ts';
 import { pathsIn } from '../records-tool/content.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from '../records-tool/context.ts';
@@ -79,11 +79,15 @@ export async function restoreFleet(
       return refused(refusal('fleet-exists', why, { remedy }));
     }
     await inspect?.(store);
+    const people = await recordsOf(store, PERSON_KIND, null);
     if (!isHome) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
-    // A session may have been ended, or a person removed, since the backup.
+    // A person may have been removed, or a device lost, since the backup. So people return without a way to log in.
     await forget(store, PAGE_KINDS);
+    for (const { key, value } of people) {
+      await put(store, { key, expect: 'absent', next: { ...value, passkeys: [], invitation: null } });
+    }
     // A batch may have run since, or have been cancelled.
     await forget(
       store,
@@ -139,10 +143,12 @@ async function forgetDeployments(store: RecordStore): Promise<void> {
     // Keep the build records, so that a revoked build stays revoked.
     ALL_KINDS.filter((one) => one.kind !== 'release' && (one.space === 'journal' || RECORD_KINDS.includes(one))),
   );
-  for (const mutation of mutations) {
-    const { kind } = await store.commit({ mutations: [mutation], history: [] });
-    if (kind !== 'committed') throw new StoreFault('store-write-failed', `the state of ${mutation.key.id}: ${kind}`);
-  }
+  for (const mutation of mutations) await put(store, mutation);
+}
+
+async function put(store: RecordStore, mutation: Mutation): Promise<void> {
+  const { kind } = await store.commit({ mutations: [mutation], history: [] });
+  if (kind !== 'committed') throw new StoreFault('store-write-failed', `the record of ${mutation.key.id}: ${kind}`);
 }
 
 async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise<void> {

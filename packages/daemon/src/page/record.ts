@@ -59,5 +59,5 @@ export const PERSON_KIND: RecordKind = {
   versions: { 'idunn.page-person/v1': personRecord },
 };
 
-/** Whatever lets somebody in. A restore of the fleet drops these records. */
+/** Whatever lets somebody in. A restore of the fleet keeps only people's names, roles and services. */
 export const PAGE_KINDS: readonly RecordKind[] = [SESSION_KIND, PERSON_SESSION_KIND, PERSON_KIND];
