@@ -49,5 +49,10 @@ if (process.env['IDUNN_TEST_ALONE'] === undefined) {
     assert.match(await whyNot({ ...narrow, listen: { host: '10.0.0.1', port } }), /no address of this machine/);
     await router.serve(narrow, [one.member]);
     assert.deepEqual([(await ask(port)).body, await reaches('127.0.0.2', port)], ['one', false]);
+
+    // A first domain moves the route, and leaves its public port to links on loopback.
+    await router.serve(wide, [one.member]);
+    await router.serve({ ...narrow, listen: (await contractOf()).listen, internal: narrow.listen }, [two.member]);
+    assert.deepEqual([(await ask(port)).body, await reaches('127.0.0.2', port)], ['two', false]);
   });
 }

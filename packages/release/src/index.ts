@@ -80,7 +80,7 @@ export { companionLaunch, joinedNames, longestSettleMs } from './model/companion
 export type * from './model/drivers.ts';
 export { containerOf, PROTECTIONS } from './model/drivers.ts';
 export type * from './model/graph.ts';
-export { hasOwnNetwork, isLoopback, nodeOf } from './model/graph.ts';
+export { hasOwnNetwork, isLoopback, nodeOf, reachedAt } from './model/graph.ts';
 export { loginVariables } from './model/login.ts';
 export type * from './model/migration.ts';
 export { migrationRuns } from './model/migration.ts';

@@ -56,6 +56,9 @@ export const domainList = z.object({
   ),
   password: z.object({ user: z.string(), state }).nullable(),
   hasAuthority: z.boolean(),
+  /** What a new name needs, such as "an A record that points to 192.0.2.1". */
+  dnsRecord: z.string(),
+  warnings: z.array(z.string()),
 });
 export type DomainList = z.infer<typeof domainList>;
 

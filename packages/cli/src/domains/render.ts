@@ -15,13 +15,14 @@ const certificateLines = (certificate: CertificateAnswer, style: Style): string[
   ...(certificate.failure ? [printable(certificate.failure.reason), certificate.failure.remedy] : []),
 ];
 
-export const renderDomains = ({ target, domains, password }: DomainList, style: Style): string[] => [
+export const renderDomains = ({ target, domains, password, warnings }: DomainList, style: Style): string[] => [
   ...(domains.length === 0 ? [`${target} has no domain. Add one: idunn domain add ${target} NAME`] : []),
   ...domains.flatMap(({ url, redirectsTo, state, dns, certificate }) => [
     `${style.bold(url)}  ${STATES[state]}${redirectsTo === null ? '' : `; redirects to ${redirectsTo}`}`,
     ...[dnsLine(dns, style), ...(certificate ? certificateLines(certificate, style) : [])].map((line) => `  ${line}`),
   ]),
   ...(password === null ? [] : [`The password for the user ${printable(password.user)} is ${STATES[password.state]}.`]),
+  ...warnings,
 ];
 
 export const renderRouteChange = ({ target, notes, dns, deployment }: RouteChange, style: Style): string[] => [

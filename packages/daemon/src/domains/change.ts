@@ -17,7 +17,7 @@ import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
 import { callersOf, domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
 import { addressOf, withHostVariables } from './host-variables.ts';
-import { type DomainDeps, dnsChecker, readBound, readLive } from './list.ts';
+import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from './list.ts';
 import { twinOf } from './name.ts';
 
 const unable = (reason: string, remedy: string): Outcome<never> =>
@@ -106,13 +106,15 @@ export async function changeDomains(
     ...changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`),
     ...removed.map((name) => `Removed ${name}.`),
     ...consequences(deps, bound, edited.value),
+    ...openPortNotes(edited.value.binding.route),
     ...variables.notes,
     ...added
       .filter((name) => /^www\.|^[^.]+\.[^.]+$/.test(name) && !domains.has(twinOf(name)))
       .map((name) => `To redirect ${twinOf(name)} to it too: idunn domain add ${target} ${name} --redirect`),
     ...(hasAcme ? [] : added.map((name) => `Idunn orders no certificate for ${target}. Yours must cover ${name}.`)),
   ];
-  const dns = await Promise.all(added.map(await dnsChecker(deps, edited.value.binding)));
+  const { check } = await dnsChecker(deps, edited.value.binding);
+  const dns = await Promise.all(added.map((name) => check(name)));
   const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys: request.deploys ?? true, by });
   return applied.ok ? ok({ schema: 'idunn.route-change/v1', target, notes, dns, deployment: applied.value }) : applied;
 }

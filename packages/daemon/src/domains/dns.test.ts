@@ -26,7 +26,13 @@ test('only the server’s own addresses get a tick', async () => {
     ['192.0.2.1', 'ENODATA', ['10.0.0.2'], /^unknown .*NAT.*public address/],
   ] as const) {
     const resolver = { resolve4: answer(four), resolve6: answer(six) } as never;
-    const { verdict, detail } = await checkDns('a.example', addresses, '0.0.0.0', resolver);
+    const { verdict, detail } = await checkDns('a.example', addresses, {}, resolver);
     assert.match(`${verdict} ${detail}`, expected);
   }
+});
+
+test('behind NAT, a certificate shows that the name led here, but earns no tick', async () => {
+  const resolver = { resolve4: answer('192.0.2.1'), resolve6: answer('ENODATA') } as never;
+  const { verdict, detail } = await checkDns('a.example', ['10.0.0.2'], { hasCertificate: true }, resolver);
+  assert.match(`${verdict} ${detail}`, /^unknown .*192\.0\.2\.1\. The name led to this server/);
 });

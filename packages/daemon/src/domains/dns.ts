@@ -14,6 +14,16 @@ const LOOKUP = { timeout: 1_500, tries: 2 };
 const PRIVATE =
   /^(?:(?:10|127|169\.254|192\.168|172\.(?:1[6-9]|2\d|3[01])|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|f[c-e]|::1$)/;
 
+const servedOf = (own: readonly string[], listenHost: string): readonly string[] =>
+  own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
+
+/** The record that leads a name to this server. Behind NAT, no interface has the public address. */
+export function recordFor(own: readonly string[], listenHost = '0.0.0.0'): string {
+  const open = servedOf(own, listenHost).filter((address) => !PRIVATE.test(address));
+  const best = open.find((one) => !isIPv6(one)) ?? open[0] ?? 'the public address that your hosting provider shows';
+  return `an ${isIPv6(best) ? 'AAAA' : 'A'} record that points to ${best}`;
+}
+
 /**
  * Compares a name's records with `own`, the addresses of the server's interfaces. It asks DNS and not /etc/hosts, which
  * visitors do not see. `listenHost` is where the router listens for the name. Never throws.
@@ -21,7 +31,7 @@ const PRIVATE =
 export async function checkDns(
   name: string,
   own: readonly string[],
-  listenHost = '0.0.0.0',
+  { listenHost = '0.0.0.0', hasCertificate }: { listenHost?: string | undefined; hasCertificate?: boolean | undefined },
   resolver: Pick<Resolver, 'resolve4' | 'resolve6'> = new Resolver(LOOKUP),
 ): Promise<DnsCheck> {
   // No DNS server is asked for such a name (RFC 6761, 6.3).
@@ -33,10 +43,7 @@ export async function checkDns(
   const failure = answers
     .flatMap((one) => (one.status === 'rejected' ? String((one.reason as NodeJS.ErrnoException).code) : []))
     .find((code) => code !== 'ENOTFOUND' && code !== 'ENODATA');
-  const served = own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
-  const open = served.filter((address) => !PRIVATE.test(address));
-  const best = open.find((address) => !isIPv6(address)) ?? open[0] ?? 'the server’s public address';
-  const record = `an ${isIPv6(best) ? 'AAAA' : 'A'} record that points to ${best}`;
+  const [served, record] = [servedOf(own, listenHost), recordFor(own, listenHost)];
   const result = (verdict: DnsCheck['verdict'], detail: string): DnsCheck => ({ verdict, addresses, detail });
   if (failure !== undefined) return result('unknown', `Looking up ${name} failed (${failure}). It needs ${record}.`);
   if (addresses.length === 0) return result('missing', `${name} has no address in DNS. Create ${record}.`);
@@ -45,6 +52,10 @@ export async function checkDns(
   if (others.length === 0) {
     const isPrivate = addresses.some((address) => PRIVATE.test(address));
     return result('here', `${found}, which is this server${isPrivate ? ', but only in its private network' : ''}.`);
+  }
+  // The records may have changed since the order, so a certificate earns no tick.
+  if (hasCertificate && !addresses.some((address) => own.includes(address))) {
+    return result('unknown', `${found}. The name led to this server when it got its certificate.`);
   }
   const advice = others.every((address) => own.includes(address))
     ? `Idunn listens on ${listenHost}, and not on ${others.join(', ')}. Delete that record, or listen on "::".`

@@ -59,3 +59,11 @@ test('a service that is called by a link keeps its old address, and returns to i
   assert.deepEqual(named.binding.route?.internal, local.binding.route?.listen);
   assert.deepEqual(changed(named, { remove: ['a.org'] }).binding, local.binding);
 });
+
+test('a public port stays open only on loopback, where links call it', () => {
+  const route = '[route]\nlisten = { host = "0.0.0.0", port = 8200 }\nfirewall = true';
+  const named = changed(bindingWith(`${route}\n[link.api]\nservice = "shop"\nport = 80`), { add: ['a.org'] });
+  const loopback = { host: '127.0.0.1', port: 8200 };
+  assert.deepEqual(named.binding.route?.internal, loopback);
+  assert.deepEqual(changed(named, { remove: ['a.org'] }).binding.route?.listen, loopback);
+});

@@ -6,8 +6,10 @@ import {
   type BindingDocument,
   canServeInternal,
   isClusterBinding,
+  isLoopback,
   type ListenAddress,
   parseBinding,
+  reachedAt,
   withSetting,
 } from '@idunn/release';
 import { domainOf, twinOf } from './name.ts';
@@ -86,7 +88,7 @@ export function tomlOf(value: unknown): string {
 /**
  * The text of a binding with these names. A first name moves the route to HTTPS. Without names a route would answer
  * for every name, so it moves to `localPort` on loopback. In a cluster, only names make a Service public.
- * The old address stays open as `internal` if a service calls it.
+ * If a service calls the old port, it stays open as `internal`, only at the address that links use.
  */
 export function withDomains(
   { binding, document }: BindingDocument,
@@ -99,13 +101,18 @@ export function withDomains(
   if (isDeepStrictEqual(before, domains)) return document.text;
   const redirects = [...domains].filter(([, to]) => to !== null);
   const [isFirst, isLast] = [before.size === 0 && route?.tls === undefined, domains.size === 0];
-  const local = route?.internal
-    ? { listen: route.internal, internal: undefined }
-    : { listen: { host: '127.0.0.1', port: localPort }, firewall: undefined };
+  const listen = route?.internal ?? { host: '127.0.0.1', port: localPort };
+  const local = { listen, internal: undefined, ...(isLoopback(listen.host) && { firewall: undefined }) };
   const open = publicAddresses(binding, others);
   const canStay =
     route && canServeInternal(route) && Object.values(open).every((one) => one?.port !== route.listen.port);
-  const kept = canStay && callersOf(binding, [binding, ...others]).length > 0 && { internal: route.listen };
+  const isShared = others.some(
+    (one) =>
+      one.node === binding.node &&
+      [one.route?.listen, one.route?.internal].some((at) => isDeepStrictEqual(at, route?.listen)),
+  );
+  const internal = isShared ? route?.listen : reachedAt(route);
+  const kept = canStay && callersOf(binding, [binding, ...others]).length > 0 && { internal };
   const settings = {
     ...(!isClusterBinding(binding) && (isFirst ? { ...open, ...kept } : isLast && local)),
     names: isLast ? undefined : [...domains.keys()],

@@ -1,10 +1,18 @@
 import { onDuty, servedSite, urlOf } from '@idunn/authority';
 import type { DomainList } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type Binding, type BindingDocument, compileRoute, isClusterBinding } from '@idunn/release';
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingDocument,
+  compileRoute,
+  isClusterBinding,
+  isLoopback,
+  type ListenAddress,
+} from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { readRecord } from '../records.ts';
-import { checkDns, type DnsCheck } from './dns.ts';
+import { checkDns, type DnsCheck, recordFor } from './dns.ts';
 
 export type DomainDeps = ApiParts['domains'] & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
@@ -29,11 +37,24 @@ export async function readLive(
 export async function dnsChecker(
   { hosts }: DomainDeps,
   binding: Binding,
-): Promise<(name: string) => Promise<DnsCheck>> {
+): Promise<{ record: string; check: (name: string, hasCertificate?: boolean) => Promise<DnsCheck> }> {
   const port = isClusterBinding(binding) ? undefined : hosts.on(binding.node).certificates;
   const own = (await port?.addresses().catch(() => [])) ?? [];
   // A route on loopback has a proxy in front, which may listen on any address.
-  return (name) => checkDns(name, own, binding.route?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::'));
+  const listenHost = binding.route?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::');
+  return {
+    record: recordFor(own, binding.route?.tls && listenHost),
+    check: (name, hasCertificate) => checkDns(name, own, { listenHost, hasCertificate }),
+  };
+}
+
+/** Warns if other machines can reach the port that stays open for links. */
+export function openPortNotes(route?: { readonly internal?: ListenAddress | undefined } | null): string[] {
+  if (!route?.internal || isLoopback(route.internal.host)) return [];
+  return [
+    `Port ${route.internal.port} on ${route.internal.host} stays open for linked services, without HTTPS. ` +
+      'A password applies there too. Keep everybody else out with a firewall.',
+  ];
 }
 
 const stateOf = (saved: unknown, live: unknown): DomainList['domains'][number]['state'] =>
@@ -44,7 +65,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
   if (!bound.ok) return bound;
   const { binding } = bound.value;
   const [saved, live] = [compileRoute(bound.value, undefined), (await readLive(deps, target)).plan?.route];
-  const [{ certificates, directory }, dnsOf] = await Promise.all([
+  const [{ certificates, directory }, { record, check }] = await Promise.all([
     deps.parts.certificates.list(target),
     dnsChecker(deps, binding),
   ]);
@@ -53,13 +74,14 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
   );
   const domains = [...routes].map(async ([name, route]) => {
     const leadsTo = (one: typeof live) => (one?.names.includes(name) ? (one.nameRedirects?.[name] ?? null) : undefined);
+    const certificate = certificates.find((one) => one.name === name) ?? null;
     return {
       name,
       url: urlOf({ ...route, names: [name] }, isClusterBinding(binding)),
       redirectsTo: leadsTo(route) ?? null,
       state: stateOf(leadsTo(saved), leadsTo(live)),
-      dns: await dnsOf(name),
-      certificate: certificates.find((one) => one.name === name) ?? null,
+      dns: await check(name, certificate?.valid && !certificate.failure),
+      certificate,
     };
   });
   const user = (saved?.password ?? live?.password)?.user;
@@ -69,5 +91,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     domains: await Promise.all(domains),
     password: user === undefined ? null : { user, state: stateOf(saved?.password?.hash, live?.password?.hash) },
     hasAuthority: directory !== null,
+    dnsRecord: record,
+    warnings: openPortNotes(live ?? saved),
   });
 }

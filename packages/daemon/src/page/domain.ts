@@ -110,8 +110,10 @@ export function dashboardDomain(
       listener && problem === null && (await certificate())?.valid ? (listener?.origin ?? null) : null,
     async describe(): Promise<DeepReadonly<DashboardDomain>> {
       const domain = await readDomain(store);
-      const dns = domain && (await checkDns(domain.name, await host.certificates.addresses(), domain.listen.host));
-      const found = { url: domain && originOf(domain), dns: dns?.detail ?? null, certificate: await certificate() };
+      const held = await certificate();
+      const facts = { listenHost: domain?.listen.host, hasCertificate: held?.valid && !held.failure };
+      const dns = domain && (await checkDns(domain.name, await host.certificates.addresses(), facts));
+      const found = { url: domain && originOf(domain), dns: dns?.detail ?? null, certificate: held };
       return { schema: 'idunn.dashboard-domain/v1', ...found, problem };
     },
     async close(): Promise<void> {

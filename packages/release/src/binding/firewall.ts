@@ -20,7 +20,8 @@ export function checkFirewall(document: Document, { route, region }: Sections<Bi
   }
   return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
     const host = route[field]?.host;
-    if (host === undefined || (address.safeParse(host).success && !/^(?:127\.|::1$)/.test(host))) return [];
+    const isReached = field === 'internal' || !/^(?:127\.|::1$)/.test(host ?? '');
+    if (host === undefined || (address.safeParse(host).success && isReached)) return [];
     return not(['route', field], 'route.firewall needs as its host an IP address that others reach, such as "0.0.0.0"');
   });
 }

@@ -11,7 +11,9 @@ interface Props {
 
 const change = (target: string, what: string, body: object) => post<RouteChange>(`/v1/targets/${target}/${what}`, body);
 
-export function AddDomain({ list: { target, hasAuthority }, ...events }: Props) {
+const RESTARTS = <p className="muted">Idunn restarts the app to apply this, and builds nothing.</p>;
+
+export function AddDomain({ list: { target, hasAuthority, dnsRecord }, ...events }: Props) {
   const [name, setName] = useState('');
   const [redirect, setRedirect] = useState(false);
   const command = ['domain', 'add', target, name.trim() || 'NAME', ...(redirect ? ['--redirect'] : [])];
@@ -19,7 +21,7 @@ export function AddDomain({ list: { target, hasAuthority }, ...events }: Props) 
     change(target, 'domains', { add: [name], redirect, agreeToTerms: form.has('terms') });
   return (
     <FormDialog title="Add a domain" submitLabel="Add" command={command} send={send} {...events}>
-      <Field label="Domain" hint={`Such as shop.example.org. Idunn restarts ${target} with it, and builds nothing.`}>
+      <Field label="Domain" hint={`Such as shop.example.org. In DNS, give it ${dnsRecord}.`}>
         <input required inputMode="url" value={name} onChange={(event) => setName(event.target.value)} />
       </Field>
       <label>
@@ -34,11 +36,16 @@ export function AddDomain({ list: { target, hasAuthority }, ...events }: Props) 
           </a>
         </label>
       )}
+      {RESTARTS}
     </FormDialog>
   );
 }
 
-export function RemoveDomain({ list: { target, domains }, name, ...events }: Props & { readonly name: string }) {
+export function RemoveDomain({
+  list: { target, domains, warnings },
+  name,
+  ...events
+}: Props & { readonly name: string }) {
   const gone = domains.filter((one) => one.name === name || one.redirectsTo === name).map((one) => one.name);
   const command = ['domain', 'remove', target, name];
   const send = () => change(target, 'domains', { remove: [name] });
@@ -47,7 +54,8 @@ export function RemoveDomain({ list: { target, domains }, name, ...events }: Pro
       <p>
         Visitors will no longer reach {target} at {gone.join(' or ')}.
       </p>
-      {gone.length === domains.length && <p>It keeps running, but is no longer public.</p>}
+      {gone.length === domains.length && warnings.length === 0 && <p>It keeps running, but is no longer public.</p>}
+      {RESTARTS}
     </FormDialog>
   );
 }
@@ -64,6 +72,7 @@ export function SetPassword({ list: { target, password }, ...events }: Props) {
       <Field label="Password" hint="At least 8 characters. Idunn cannot show it again.">
         <input required name="password" type="password" minLength={8} autoComplete="new-password" />
       </Field>
+      {RESTARTS}
     </FormDialog>
   );
 }
@@ -74,6 +83,7 @@ export function RemovePassword({ list: { target }, ...events }: Props) {
   return (
     <FormDialog title="Remove the password" submitLabel="Remove" danger command={command} send={send} {...events}>
       <p>Everybody who can reach {target} will get in.</p>
+      {RESTARTS}
     </FormDialog>
   );
 }

@@ -39,7 +39,7 @@ export default function Domains({ status: { target }, version }: TabProps) {
   if (answer === null) return <p className="muted">Checking the domains…</p>;
   if (!answer.ok) return <Refusal refusal={answer.refusal} />;
 
-  const { domains, password } = answer.value;
+  const { domains, password, dnsRecord, warnings } = answer.value;
   const onDone = (done: RouteChange): void => {
     setChange(done);
     refresh();
@@ -65,7 +65,12 @@ export default function Domains({ status: { target }, version }: TabProps) {
       )}
       {result?.refusal && <Refusal refusal={result.refusal} />}
       {order.refusal && <Refusal refusal={order.refusal} />}
-      <Section title="Domains" action={add}>
+      <Section title="Domains" hint={`In DNS, each domain needs ${dnsRecord}.`} action={add}>
+        {warnings.map((warning) => (
+          <p key={warning} className="notice">
+            {warning}
+          </p>
+        ))}
         {domains.length === 0 && (
           <Empty title="No domain yet">With a domain, visitors reach {target} over HTTPS.</Empty>
         )}

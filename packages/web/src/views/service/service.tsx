@@ -14,7 +14,7 @@ const TABS = [
   { name: 'timeline', title: 'Timeline', View: lazy(() => import('../timeline/timeline.tsx')) },
   { name: 'log', title: 'Logs', View: lazy(() => import('../logs/logs.tsx')) },
   { name: 'variables', title: 'Variables', View: lazy(() => import('../variables/variables.tsx')) },
-  { name: 'domains', title: 'Domains', View: lazy(() => import('../domains/domains.tsx')) },
+  { name: 'domains', title: 'Domains & password', View: lazy(() => import('../domains/domains.tsx')) },
   { name: 'backups', title: 'Backups', View: lazy(() => import('../backups/backups.tsx')) },
   { name: 'details', title: 'Details', View: lazy(() => import('./details.tsx')) },
 ] as const;
