@@ -91,7 +91,7 @@ let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as Chil
 const withdrawTimeout = machine.after(orders.timeoutMs, () =>
   end(false, {
     ...newest,
-    said: `${newest.said}; it was not healthy within ${orders.timeoutMs} ms (rehearsal.timeout_ms in the binding)`,
+    said: `${newest.said}; it was not healthy within ${orders.timeoutMs / 1_000} s`,
   }),
 );
 program.on('error', (error) => end(false, bad(`it cannot be started: ${error.message}`)));

@@ -143,11 +143,13 @@ const ALIGN_VERSIONS = 'The daemon is of another version than this command. idun
 /** Prints a refusal, as JSON on standard output or as text on standard error. Returns the exit code. */
 export function refuse(environment: Environment, json: boolean, given: DeepReadonly<RefusalAnswer>): number {
   const isNewToDaemon = given.code === 'request-invalid' && NOT_UNDERSTOOD.test(given.reason);
-  const refusal = isNewToDaemon ? { ...given, remedy: ALIGN_VERSIONS } : given;
+  const { service, meant } = environment.named ?? {};
+  const isUnknown = given.code === 'target-unknown';
+  const refusal = { ...given, remedy: isNewToDaemon ? ALIGN_VERSIONS : (isUnknown && meant) || given.remedy };
   if (json) {
     printJson(environment, { schema: 'idunn.refusal/v1', refusal });
   } else {
-    printLines(environment.err, renderRefusal(refusal, styleOf(environment, environment.err)));
+    printLines(environment.err, renderRefusal(refusal, styleOf(environment, environment.err), service));
   }
   return exitOfRefusal(refusal);
 }

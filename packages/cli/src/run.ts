@@ -6,7 +6,7 @@ import type { Environment } from './edge/environment.ts';
 import { EXIT } from './exit.ts';
 import { fullName } from './program/here.ts';
 import { commandAt, withService } from './program/infer.ts';
-import { withOwnCommand } from './program/other-tools.ts';
+import { meantByVerb, withOwnCommand } from './program/other-tools.ts';
 import { program } from './program/program.ts';
 import { socketOption } from './program/tenant.ts';
 import { ANSWERED, hostOption } from './remote/program.ts';
@@ -19,6 +19,10 @@ export async function run(typed: Environment): Promise<number> {
     code = result;
   };
   const idunn = program(environment, finish, commandIn(environment.argv));
+  idunn.hook('preAction', (_idunn, command) => {
+    const isNamed = command.registeredArguments[0]?.name().startsWith('service') && !command.args[0]?.includes(':');
+    environment.named = { service: isNamed ? command.args[0] : undefined, meant: meantByVerb(command) };
+  });
   socketOption(idunn, environment, finish);
   hostOption(idunn, environment, finish);
   const json = environment.argv.includes('--json');
@@ -29,7 +33,6 @@ export async function run(typed: Environment): Promise<number> {
   const output = {
     writeOut: (text: string) => environment.out.write(text),
     writeErr: (text: string) => (json ? (wrong += text) : environment.err.write(text)),
-    outputError: (text: string, write: (text: string) => void) => write(withoutUrls(withOwnCommand(text))),
     getOutHelpWidth: () => environment.out.columns,
     getErrHelpWidth: () => environment.err.columns,
   };
@@ -37,6 +40,7 @@ export async function run(typed: Environment): Promise<number> {
   for (const command of everyCommand) {
     const words = command === idunn ? 'idunn' : fullName(command);
     command.configureOutput(output).exitOverride();
+    command.configureOutput({ outputError: (text, write) => write(withoutUrls(withOwnCommand(text, command))) });
     command.showHelpAfterError(`${words} --help shows the usage.`);
   }
   try {

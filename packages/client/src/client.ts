@@ -26,6 +26,10 @@ export type LogQuery = {
   readonly replica?: number;
   /** ISO 8601. */
   readonly since?: string;
+  readonly until?: string;
+  readonly text?: string;
+  /** Only for the access log: 404, or 5xx. */
+  readonly status?: string;
   /** The number of lines for each process. */
   readonly lines?: number;
   readonly follow?: boolean;
@@ -121,7 +125,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     readLogs: (target: string, query: LogQuery, signal: AbortSignal) =>
       stream('readLogs', { of: target, query, signal }),
     /** The requests that the target's route has answered. */
-    readAccessLog: (target: string, query: Pick<LogQuery, 'lines' | 'since' | 'follow'>, signal: AbortSignal) =>
+    readAccessLog: (target: string, query: LogQuery, signal: AbortSignal) =>
       stream('readAccessLog', { of: target, query, signal }),
     setStop: call('setStop'),
     setMaintenance: call('setMaintenance'),

@@ -207,7 +207,12 @@ export { matchesAny, SENTENCES } from './sentences.ts';
 /** What a machine of a region has measured. */
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
+export { looksSecret, SECRET_VALUE } from '@idunn/schemas/variable-names';
 export { errorLineOf, outputIn } from './error-line.ts';
 export { incidentTitle } from './incident-title.ts';
 export { plainChecks } from './plain-checks.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';
+
+/** The catalogue's remedies name no service. `_fleet` is none. */
+export const remedyFor = (subject: string, remedy: string): string =>
+  subject === '_fleet' ? remedy : remedy.replaceAll(/\bSERVICE\b/g, subject);

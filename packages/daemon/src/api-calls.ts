@@ -47,6 +47,7 @@ import { createGraph } from './graph/graph.ts';
 import { graphViews } from './graph/view.ts';
 import { createSigner, rotateSigner } from './keys/signers.ts';
 import { readLadder, runCommand } from './ladder.ts';
+import { revisionOfLaunch } from './logs/whose-log.ts';
 import { attendedElsewhere, plannedUser } from './machines/attended.ts';
 import { combinationChecks } from './machines/combinations-check.ts';
 import { placesOfMachine, whyMachineRefuses } from './machines/refusals.ts';
@@ -221,6 +222,7 @@ export function apiParts(
       const { ladder } = (await fleet.read()).fleet;
       return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));
     }),
+    revisionOfLaunch: (activation) => revisionOfLaunch(context.store, activation),
     logs: {
       tail: (target, ...asked) => hostOf(target).logs.tail(target, ...asked),
       list: (target) => hostOf(target).logs.list(target),

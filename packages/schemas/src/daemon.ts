@@ -47,6 +47,8 @@ export const logLine = z.object({
   target: z.string(),
   line: z.string(),
   activation: z.string(),
+  /** The commit that wrote the line, if Idunn still knows it. */
+  revision: z.exactOptional(z.string()),
   process: z.string(),
   /** Where the target has several. */
   replica: z.exactOptional(z.int()),

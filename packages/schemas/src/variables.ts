@@ -25,6 +25,8 @@ export const changeVariablesRequest = z
     envText: z.string().max(262_144).optional(),
     /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
     secret: z.boolean().optional(),
+    /** The names to which `secret` does not apply. */
+    plain: z.array(z.string()).max(256).optional(),
     /** Also changes a variable whose value contains a placeholder. */
     force: z.boolean().optional(),
     /** The caller will deploy the response's `ref`. The request is then refused while another command is running. */

@@ -1,11 +1,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { backupPath, momentName, targetName } from '../program/arguments.ts';
-import { OR_HERE } from '../program/here.ts';
+import { orHere } from '../program/here.ts';
 import { type Finish, reason, withCommandOptions } from '../program/options.ts';
 import { noPreconditions } from '../program/preconditions.ts';
 
-const WHAT = `a service ${OR_HERE}; use --fleet instead for Idunn’s own records, keys and configuration`;
+const WHAT = 'a service; use --fleet instead for Idunn’s own records, keys and configuration';
 
 function restoredName(text: string): string {
   if (/[./]/.test(text)) throw new InvalidArgumentError('Name a backup with --from: idunn restore --from FILE');
@@ -29,7 +29,7 @@ function isOfFleet(
     return false;
   }
   const isNamed = argv.slice(argv.indexOf(command.name())).some((word) => /^--fleet(?:=|$)/.test(word));
-  if (!isNamed) command.error("error: missing required argument 'target', or --fleet");
+  if (!isNamed) command.error("error: missing required argument 'service', or --fleet");
   const odd = command.options.find(
     (one) => onlyOfTargets.includes(one.attributeName()) && one.attributeName() in options,
   );
@@ -42,7 +42,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
   idunn
     .command('backup')
     .description('write a copy of a service’s data, or with --fleet of Idunn’s own records and keys')
-    .argument('[target]', WHAT, targetName)
+    .addArgument(orHere('[service]', WHAT).argParser(targetName))
     .addOption(new Option('--whole-fleet').hideHelp())
     .option(
       '--to <file>',
@@ -80,7 +80,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
     idunn
       .command('restore')
       .description('replace a service’s data by a backup that you choose, and restart it; the old data is kept')
-      .argument('[target]', WHAT, restoredName)
+      .addArgument(orHere('[service]', WHAT).argParser(restoredName))
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--confirm <name>', 'with --fleet: the fleet’s id, to replace records and keys that are here')
       .option(

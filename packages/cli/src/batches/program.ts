@@ -4,7 +4,7 @@ import { subjectName, wholeNumberTo } from '../program/arguments.ts';
 export const PARALLEL_LIMIT = 64;
 
 export const parallel = new Option(
-  '--parallel <targets>',
+  '--parallel <services>',
   'of several services, work on at most this many at once (default: the fleet’s, else 4)',
 ).argParser(wholeNumberTo(PARALLEL_LIMIT));
 

@@ -8,7 +8,7 @@ export function certificateCommands(idunn: Command, environment: Environment, fi
   certificate
     .command('list')
     .description('show each host name with its expiry, its next order and its last failure')
-    .argument('[target]', 'only the names of this service', targetName)
+    .argument('[service]', 'only the names of this service', targetName)
     .action(async (target: string | undefined, _options, command: Command) => {
       const { certificateList } = await import('./certificate.ts');
       finish(await certificateList(environment, target, command.optsWithGlobals()));

@@ -20,10 +20,10 @@ export interface CommandWords {
 
 /** Arguments that name fleet objects, and the command that lists them. */
 const LISTS: ReadonlyMap<string, CommandWords['list']> = new Map([
-  ['target', '__targets'],
+  ['service', '__targets'],
   ['subject', '__targets'],
   ['id', '__targets'],
-  ['target-or-profile', '__subjects'],
+  ['service-or-profile', '__subjects'],
 ]);
 
 /** The command tree for completion scripts. Global options are included with every command. */

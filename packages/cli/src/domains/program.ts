@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { isTargetName, targetName } from '../program/arguments.ts';
-import { OR_HERE } from '../program/here.ts';
+import { orHere } from '../program/here.ts';
 import { detach, type Finish, plain, reason, timeout, verbose } from '../program/options.ts';
 import type * as Commands from './domain.ts';
 
@@ -19,7 +19,7 @@ const changing = (parent: Command, verb: string, description: string): Command =
     parent
       .command(verb)
       .description(description)
-      .argument('[target]', `a service ${OR_HERE}`)
+      .addArgument(orHere('[service]', 'a service'))
       .option('--no-restart', 'only save the change; the next up applies it'),
   );
 
@@ -45,7 +45,7 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
   domain
     .command('list')
     .description('list the domains with their DNS records and certificates, and whether there is a password')
-    .argument('[target]', `a service ${OR_HERE}`, targetName)
+    .addArgument(orHere('[service]', 'a service').argParser(targetName))
     .action(async (target: string, _options, command: Command) => {
       finish(await (await commands()).listDomains(environment, target, command.optsWithGlobals()));
     });

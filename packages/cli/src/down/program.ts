@@ -10,7 +10,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     idunn
       .command('scale')
       .description('run a service without stores as so many replicas behind its route')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .argument(
         '<replicas>',
         'how many; it holds until a deployment finds the binding’s replicas changed',
@@ -24,7 +24,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     idunn
       .command('down')
       .description('drain and stop a service until the next up; its data is kept')
-      .argument('<target-or-profile>', 'a service, or profile:NAME; dependents go first', subjectName)
+      .argument('<service-or-profile>', 'a service, or profile:NAME; dependents go first', subjectName)
       .addArgument(more)
       .addOption(parallel),
   ).action(async (first: string, others: string[], _options, command: Command) => {
@@ -40,7 +40,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
     idunn
       .command('remove')
       .description('stop a service and delete what Idunn keeps of it; its data stays unless you ask')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .option('--confirm <name>', 'the service’s name, instead of typing it')
       .option('--delete-state', 'also delete its stores')
       .option('--with-parts', 'also remove its servers and other parts, without being asked')

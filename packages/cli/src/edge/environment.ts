@@ -27,6 +27,8 @@ export interface RemoteCaller {
 export interface Environment extends InstallEnvironment {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];
+  /** Once the line is parsed: the service that it names, and what to type if that word was meant as a verb. */
+  readonly named?: { readonly service: string | undefined; readonly meant: string | undefined };
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
   readonly caller?: RemoteCaller;

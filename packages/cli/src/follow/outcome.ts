@@ -17,7 +17,7 @@ export function renderOutcome(
 ): string[] {
   const reason = [
     ...warningLines(event, style),
-    ...(event.refusal === null ? [] : renderRefusal(event.refusal, style)),
+    ...(event.refusal === null ? [] : renderRefusal(event.refusal, style, event.target)),
   ];
   const ofReplicas = replicasHeadline(event, style, request);
   if (ofReplicas !== null) return [ofReplicas, ...reason];

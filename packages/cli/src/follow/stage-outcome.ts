@@ -32,7 +32,7 @@ export function stageOutcome(progress: TransactionProgress, style: Style): strin
   const lines = [head, ...requestLines(event, style), ...data, ...warningLines(event, style)];
   if (refusal === null) return lines;
   const then = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
-  return [...lines, ...renderRefusal(refusal, style), ...then];
+  return [...lines, ...renderRefusal(refusal, style, event.target), ...then];
 }
 
 const DONE: Readonly<Record<string, string>> = { rollback: 'rolled back', restart: 'restarted' };

@@ -7,7 +7,7 @@ export function graphCommand(idunn: Command, environment: Environment, finish: F
   idunn
     .command('graph')
     .description('show which service needs which, and what blocks what')
-    .argument('[target-or-profile]', 'a service, or profile:NAME (default: every service)', subjectName)
+    .argument('[service-or-profile]', 'a service, or profile:NAME (default: every service)', subjectName)
     .option('--dot', 'print it for Graphviz')
     .addOption(verbose)
     .action(async (subject: string | undefined, _options, command: Command) => {

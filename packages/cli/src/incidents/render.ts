@@ -1,4 +1,5 @@
 import type { Incidents } from '@idunn/client';
+import { remedyFor } from '@idunn/client/words';
 import { abridged, dateTimeOf, incidentTitle, span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -30,7 +31,3 @@ export function renderIncidents({ incidents }: Incidents, style: Style): string[
     ];
   });
 }
-
-/** The catalogue's remedies name no service. `_fleet` is none. */
-export const remedyFor = (subject: string, remedy: string): string =>
-  subject === '_fleet' ? remedy : remedy.replaceAll(/\bSERVICE\b/g, subject);

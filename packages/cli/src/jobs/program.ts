@@ -8,7 +8,7 @@ export function jobCommands(idunn: Command, environment: Environment, finish: Fi
   job
     .command('list')
     .description('show each job with its next time and its last outcome')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .action(async (target: string, _options, command: Command) => {
       const { jobList } = await import('./job.ts');
       finish(await jobList(environment, target, command.optsWithGlobals()));
@@ -16,7 +16,7 @@ export function jobCommands(idunn: Command, environment: Environment, finish: Fi
   job
     .command('run')
     .description('run a job now, and wait for its outcome')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('<job>', 'the id of a [[job]] in its recipe', processName)
     .addOption(reason)
     .addOption(detach)

@@ -7,7 +7,7 @@ export function authorizeCommand(idunn: Command, environment: Environment, finis
   idunn
     .command('authorize')
     .description('sign an authorization to deploy a commit to a service')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .option('--commit <id>', 'the full id of the commit', commitName)
     .option('--build <digest>', 'authorize only the build with this digest', digestName)
     .option('--key <file>', 'the authorizer’s key file; by default ~/.config/idunn/authorizer')
@@ -43,7 +43,7 @@ export function keyCommands(idunn: Command, environment: Environment, finish: Fi
   key
     .command('create')
     .description('create a service’s signing key before its first deployment')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .action(async (target: string, _options, command: Command) => {
       const { createKey } = await import('./key.ts');
       finish(await createKey(environment, target, command.optsWithGlobals()));
@@ -66,7 +66,7 @@ export function keyCommands(idunn: Command, environment: Environment, finish: Fi
     key
       .command('rotate')
       .description('replace a service’s signing key and redeploy the running commit')
-      .argument('<target>', 'a service', targetName),
+      .argument('<service>', 'a service', targetName),
   ).action(async (target: string, _options, command: Command) => {
     const { rotateKey } = await import('./key.ts');
     finish(await rotateKey(environment, target, command.optsWithGlobals()));

@@ -2,13 +2,10 @@ import type { AccessLine } from '@idunn/client';
 import { clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { pastInstantMs } from '../program/when.ts';
 import { regionHomes } from '../region/homes.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { endedByInterrupt } from './interrupt.ts';
-import { brokenOffInRegion, type LogsOptions } from './logs.ts';
-
-const LINES_DEFAULT = 100;
+import { brokenOffInRegion, type LogsOptions, logQuery, stoppedNote } from './logs.ts';
 
 type Entry = Exclude<AccessLine, { schema: 'idunn.access-end/v1' }>;
 
@@ -17,14 +14,8 @@ export async function accessLog(environment: Environment, target: string, option
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json, server } = opened.value;
-  const { follow = false, grep, since } = options;
-  const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
-  const lines = options.lines ?? (since === undefined && grep === undefined ? LINES_DEFAULT : null);
-  const query = {
-    ...(sinceMs !== null && { since: new Date(sinceMs).toISOString() }),
-    ...(lines !== null && grep === undefined && { lines }),
-    follow,
-  };
+  const { follow = false, grep } = options;
+  const { query, lines } = logQuery(options, environment.nowMs());
   const print = (entry: Entry): void =>
     json ? printJson(environment, entry) : printLines(environment.out, [textOf(entry)]);
   const stop = new AbortController();
@@ -39,6 +30,7 @@ export async function accessLog(environment: Environment, target: string, option
       if (entry.schema === 'idunn.access-end/v1') {
         limit = null;
         for (const kept of last) print(kept);
+        if (entry.stoppedAt) printLines(environment.err, [stoppedNote(entry.stoppedAt)]);
       } else if (grep?.test(textOf(entry)) === false) continue;
       else if (limit === null) print(entry);
       else if (last.push(entry) > limit) last.shift();

@@ -67,3 +67,17 @@ test('a log that the daemon breaks off ends with a failure that says so', async 
   assert.equal(await run(environment(['logs', 'ghostlight', '-f'])), 1);
   assert.match(err.join(''), /daemon-unreachable.*broke off the log/);
 });
+
+test('a search asks the daemon for every kept start, and says where it stopped', async (t) => {
+  const asked = `${ENTRIES}?since=1970-01-01T00%3A00%3A00.000Z&until=2026-11-30T00%3A00%3A30.000Z&text=Oops`;
+  const { environment, out, err } = await stage(t, { [asked]: sends(entry('oops'), { ...END, stoppedAt: AT }) });
+  assert.equal(await run(environment(['logs', 'ghostlight', '--search', 'Oops', '--until', '30s'])), 0);
+  assert.deepEqual(out, ['oops\n']);
+  assert.match(err.join(''), /Go on with --since 2026/);
+});
+
+test('a verb in place of the service is answered with what to type', async (t) => {
+  const { environment, err } = await stage(t, {});
+  assert.equal(await run(environment(['logs', 'tail', 'shop'])), 2);
+  assert.match(err.join(''), /Did you mean idunn logs shop --follow\?/);
+});

@@ -1,4 +1,5 @@
 import type { LogEnd, LogLine, LogLines, LogQuery, RefusalAnswer } from '@idunn/client';
+import { dateTimeOf } from '@idunn/client/words';
 import { type CommonOptions, clientOf, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -13,6 +14,9 @@ export interface LogsOptions extends CommonOptions {
   readonly machine?: string;
   readonly raw?: boolean;
   readonly since?: string;
+  readonly until?: string;
+  readonly search?: string;
+  readonly status?: string;
   readonly grep?: RegExp;
   readonly process?: string;
   readonly previous?: boolean;
@@ -31,23 +35,27 @@ export const brokenOffInRegion = (target: string): RefusalAnswer => ({
   remedy: 'Run the command again.',
 });
 
+/** The call's query, and how many lines to show. A search is the dashboard's call, and covers every kept start. */
+export function logQuery(options: LogsOptions, nowMs: number): { query: LogQuery; lines: number | null } {
+  const { follow, grep, process, previous, replica, search: text, status } = options;
+  const timeOf = (when?: string) => when && new Date(Math.max(0, pastInstantMs(when, nowMs))).toISOString();
+  const until = timeOf(options.until);
+  const since = timeOf(options.since ?? ((text ?? until ?? status) === undefined ? undefined : '1970-01-01'));
+  const lines = options.lines ?? (since || grep || SHOWN_WHOLE.has(process) ? null : LINES_DEFAULT);
+  const all = { process, replica, previous, since, until, text, status, lines: grep ? null : lines, follow };
+  return { lines, query: Object.fromEntries(Object.entries(all).filter(([, value]) => (value ?? null) !== null)) };
+}
+
+export const stoppedNote = (at: string): string => `The log is long, so the search stopped. Go on with --since ${at}`;
+
 /** `idunn logs TARGET`. The pattern is matched here: after redaction (F30), and where it cannot stall the daemon. */
 export async function logs(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const { follow = false, grep, process, previous, replica, since } = options;
-  const sinceMs = since === undefined ? null : Math.max(0, pastInstantMs(since, environment.nowMs()));
-  const isWhole = since !== undefined || grep !== undefined || SHOWN_WHOLE.has(process);
-  const lines = options.lines ?? (isWhole ? null : LINES_DEFAULT);
-  const query: LogQuery = {
-    ...(process === undefined ? {} : { process }),
-    ...(replica === undefined ? {} : { replica }),
-    ...(previous === undefined ? {} : { previous }),
-    ...(sinceMs === null ? {} : { since: new Date(sinceMs).toISOString() }),
-    ...(lines === null || grep !== undefined ? {} : { lines }),
-    ...(follow ? { follow } : {}),
-  };
+  const { follow = false, grep } = options;
+  const { query, lines } = logQuery(options, environment.nowMs());
+  const sinceMs = query.since === undefined ? null : Date.parse(query.since);
   const stop = new AbortController();
   const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
@@ -103,10 +111,12 @@ function printer(
 ): (entry: LogLine | LogEnd, sinceMs: number | null) => void {
   const entries: LogLine[] = [];
   const launches = new Map<number | undefined, Set<string>>();
+  const isTerminal = environment.err.terminal;
   let doubtful = 0;
   const note = (text: string): void => printLines(environment.err, json ? [] : [text]);
   return (entry, sinceMs) => {
     if (entry.schema === 'idunn.log-end/v1') {
+      if (entry.stoppedAt) note(stoppedNote(entry.stoppedAt));
       if (doubtful > 0) note(`${doubtful} of these lines may be older than --since: their time is known only roughly.`);
       const document: LogLines = { ...entry, schema: 'idunn.log/v1', lines: entries.map(({ line }) => line), entries };
       if (json && !follow) printJson(environment, document);
@@ -114,7 +124,9 @@ function printer(
     }
     if (sinceMs !== null && Date.parse(entry.writtenAfter) < sinceMs - PRECISION_MS) doubtful += 1;
     const before = launches.get(entry.replica);
-    if (before?.has(entry.activation) === false) note(`--- launch ${entry.activation}`);
+    const isNew = before ? !before.has(entry.activation) : isTerminal && sinceMs !== null;
+    const commit = entry.revision ? `commit ${entry.revision.slice(0, 7)}, ` : '';
+    if (isNew) note(isTerminal ? `--- ${commit}${dateTimeOf(entry.writtenBefore)}` : `--- launch ${entry.activation}`);
     launches.set(entry.replica, (before ?? new Set<string>()).add(entry.activation));
     const whose = replica === undefined && entry.replica !== undefined ? `${entry.replica} | ` : '';
     const name = whose + (process === undefined && entry.process !== 'main' ? `${entry.process} | ` : '');

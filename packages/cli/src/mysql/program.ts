@@ -23,7 +23,7 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
   mysql
     .command('setup')
     .description('let Idunn create a service’s database on this machine’s MySQL or MariaDB server')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .option('--socket <file>', 'the server’s socket, if it is not the usual one')
     .addOption(new Option('--sql', 'store the URL, and print the SQL for you to run').conflicts('socket'))
     .option('--port <port>', 'with --sql: the server’s port (default: 3306)', portNumber)
@@ -37,7 +37,7 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
   mysql
     .command('shell')
     .description('run the server’s client on a service’s database, read-only by default')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('[arguments...]', 'after --: further options of the client')
     .option('-c, --command <sql>', 'run this and exit')
     .option('--with-lease', 'let it write; the next deployment or restart ends it')

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { collect } from '../program/arguments.ts';
-import { OR_HERE } from '../program/here.ts';
+import { orHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
 const URL = 'an S3 bucket, such as https://s3.example.org/BUCKET';
@@ -45,7 +45,7 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
   offsite
     .command('fetch')
     .description('download and decrypt one backup, for idunn restore')
-    .argument('[backup]', `a service for its newest backup, or a name that idunn offsite list shows ${OR_HERE}`)
+    .addArgument(orHere('[backup]', 'a service for its newest backup, or a name that idunn offsite list shows'))
     .requiredOption('--key <file>', KEY)
     .option('--to <directory>', 'where the file goes (default: the current directory)')
     .action(async (name: string, _options, command: Command) => {

@@ -7,7 +7,7 @@ export function packageCommands(release: Command, environment: Environment, fini
   release
     .command('push')
     .description('push the build that a service serves to an OCI registry, as a signed package')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('<repository>', 'HOST/NAME, or HOST/NAME:TAG')
     .option('--sign-with <file>', 'also sign it with this publisher’s key, which stays on this machine')
     .option('--sbom <file>', 'sign and attach this CycloneDX JSON file')

@@ -36,7 +36,7 @@ export function pageCommands(idunn: Command, environment: Environment, finish: F
   idunn
     .command('open')
     .description('open the dashboard in a browser, by a link that logs in once')
-    .argument('[target]', 'open it at this service', targetName)
+    .argument('[service]', 'open it at this service', targetName)
     .option('--role <role>', 'view, operate or steward:SERVICE; may be repeated (default: operate)', roles)
     .option('--for <name>', 'whom the link is for; the history shows it, and no browser opens', personName)
     .option('--expires <when>', 'how long the session lasts, such as 8h or 30d (default: 12h)', (text) =>

@@ -23,7 +23,7 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
   postgres
     .command('setup')
     .description('let Idunn create a service’s database on this machine’s PostgreSQL server')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .option('--port <port>', 'the server’s port, if there are several (default with --sql: 5432)', portNumber)
     .option('--socket-directory <directory>', 'where the server has its socket (default: /run/postgresql)')
     .addOption(new Option('--sql', 'store the URL, and print the SQL for you to run').conflicts('socketDirectory'))
@@ -37,7 +37,7 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
   postgres
     .command('shell')
     .description('run psql on a service’s database, read-only by default')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('[arguments...]', 'after --: further options of psql')
     .option('-c, --command <sql>', 'run this and exit; may be repeated', collect)
     .option('--with-lease', 'let it write; the next deployment or restart ends it')

@@ -24,5 +24,5 @@ test('--help lists the everyday commands, help --all every one, and a command’
   assert.deepEqual(await listed('help', '--all'), all);
   assert.deepEqual(await listed('--help', '--all'), all);
   await run(environment(['key', '--help']));
-  assert.match(out.join(''), /^Commands:\n[^]*create .*\[target\]/m);
+  assert.match(out.join(''), /^Commands:\n[^]*create .*\[service\]/m);
 });

@@ -45,7 +45,7 @@ First steps:
 In a repository, commands need no service name.
 idunn COMMAND --help shows a command's arguments and options.`;
 
-const CONVENTIONS = `In arguments, flags, files and JSON, a service is called a target.
+const CONVENTIONS = `In flags, files and JSON, a service is called a target.
 The fleet is --fleet, else IDUNN_FLEET, else what .idunn.toml here or above
 names, else ~/.config/idunn, else /etc/idunn. The server is --host, else
 IDUNN_HOST, else git config idunn.host unless a fleet is named.

@@ -1,9 +1,18 @@
 import { resolve } from 'node:path';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 
-/** In the description of a command's first argument, it makes `withService` supply that argument. */
 export const OR_HERE = '(default: this directory’s service)';
+
+/** The arguments that `withService` supplies. */
+export const INFERRED = new WeakSet<Argument>();
+
+export function inferred(argument: Argument): Argument {
+  INFERRED.add(argument.argOptional());
+  argument.description = argument.description.replace(/(?=; use )|$/, ` ${OR_HERE}`);
+  return argument;
+}
+export const orHere = (name: string, description: string): Argument => inferred(new Argument(name, description));
 
 export const fullName = (command: Command): string =>
   command.parent === null ? command.name() : `${fullName(command.parent)} ${command.name()}`;

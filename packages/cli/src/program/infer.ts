@@ -1,7 +1,7 @@
 import { type Argument, Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { isTargetName } from './arguments.ts';
-import { fullName, OR_HERE, targetHere } from './here.ts';
+import { fullName, INFERRED, inferred, targetHere } from './here.ts';
 
 /** These stop a service, or replace or delete something of it. So they say which service they took. */
 const DESTRUCTIVE = / (?:down|remove|restore|takeover|rotate|dismiss|cancel|expire|abort|move|engage|import)$/;
@@ -13,12 +13,10 @@ const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '
 export const commandAt = (argv: readonly string[], from = 0): number =>
   argv.findIndex((word, at) => at >= from && !word.startsWith('-') && !GLOBAL_WITH_VALUE.has(argv[at - 1]));
 
-/** Lets every command that requires a service first take it from the directory. Other commands opt in by `OR_HERE`. */
+/** Lets every command that requires a service first take it from the directory. Other commands opt in by `orHere`. */
 export function allowInference(command: Command): Command {
   const [first] = command.registeredArguments;
-  if (first?.required && /^(?:target|service|target-or-profile)$/.test(first.name())) {
-    first.argOptional().description += ` ${OR_HERE}`;
-  }
+  if (first?.required && /^service(?:-or-profile)?$/.test(first.name())) inferred(first);
   command.commands.forEach(allowInference);
   return command;
 }
@@ -40,7 +38,7 @@ export async function withService(
     command = command.commands.find((one) => one.name() === name);
   }
   const [first, ...rest] = command?.registeredArguments ?? [];
-  if (command === undefined || !first?.description.includes(OR_HERE)) return argv;
+  if (command === undefined || first === undefined || !INFERRED.has(first)) return argv;
   const [name, tail] = [fullName(command), words.slice(end)];
   const typed = readWords(command, tail);
   if (typed === null || words.slice(0, end).some((word) => /^(?:-h|--help|--version|--whole-fleet)$/.test(word)))
@@ -51,7 +49,7 @@ export async function withService(
 
   const [word] = operands;
   const isComplete = word !== undefined && fits([first, ...rest], operands);
-  if (rest[0]?.description.startsWith('after --') && word !== undefined) {
+  if (/^(?:command|arguments)$/.test(rest[0]?.name() ?? '') && word !== undefined) {
     if (!tail.includes('--') || operands.length >= tail.length - tail.indexOf('--')) return argv;
     // `exec -- SERVICE COMMAND` is a released form, and only the daemon knows the services. See `serviceForExec`.
     if (isComplete) return argv;

@@ -1,3 +1,6 @@
+import type { Command } from 'commander';
+import { fullName } from './here.ts';
+
 /** Commands and options of Kamal, Dokku, Heroku and Docker, with their Idunn equivalents. */
 const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^(?:deploy|redeploy|start|ps:start|ps:rebuild)$/, 'idunn up'],
@@ -27,8 +30,28 @@ const OWN: readonly (readonly [words: RegExp, own: string])[] = [
 ];
 
 /** Adds the Idunn equivalent to the error for another tool's command or option. It replaces any spelling suggestion. */
-export function withOwnCommand(error: string): string {
+export function withOwnCommand(error: string, command?: Command): string {
+  const meant = command && error.startsWith('error: too many arguments') && meantByVerb(command);
+  if (meant) return `${error}(${meant})\n`;
   const [line, word = ''] = /^error: unknown (?:command|option) '([^']+)'/.exec(error) ?? [];
   const own = OWN.find(([words]) => words.test(word))?.[1];
   return own === undefined ? error : `${line}\n(Did you mean ${own}?)\n`;
+}
+
+const OPTION_FOR: Readonly<Record<string, string>> = { ls: 'list', tail: 'follow', test: 'try' };
+
+/** What to type for `idunn backup list`, where a verb stands in place of the service. */
+export function meantByVerb(command: Command): string | undefined {
+  const [word = '', ...rest] = command.args;
+  const flag = `--${OPTION_FOR[word] ?? word}`;
+  const ask = (...words: string[]): string => `Did you mean ${words.join(' ')}?`;
+  const [name, option] = [fullName(command), command.options.find(({ long }) => long === flag)];
+  if (option?.required) return ask(name, flag, rest[0] ?? option.flags.replace(/.* /, ''));
+  if (option || word === 'help') return ask(name, ...rest, flag);
+  if (flag === '--list' && name === 'idunn restore') return ask('idunn backup', ...rest, flag);
+  // A person who wants to look must not be sent to a command that changes something.
+  const verbs = / (?:status|logs|history|incidents)$/.test(name)
+    ? /^(?:list|ls|show|all)$/
+    : /^(?:create|new|now|run)$/;
+  return verbs.test(word) ? ask(name, ...rest) : undefined;
 }

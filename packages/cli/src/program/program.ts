@@ -43,7 +43,7 @@ import {
   wholeNumber,
 } from './arguments.ts';
 import { groupHelp } from './help.ts';
-import { OR_HERE } from './here.ts';
+import { orHere } from './here.ts';
 import { allowInference, serviceForExec } from './infer.ts';
 import { allowBreakingOption, type Finish, reason, verbose, withCommandOptions } from './options.ts';
 import { noPreconditions } from './preconditions.ts';
@@ -80,7 +80,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     idunn
       .command('up')
       .description('deploy: build, try on a copy, migrate, start, switch')
-      .argument('<target-or-profile>', 'a service, or profile:NAME; missing dependencies come first', subjectName)
+      .argument('<service-or-profile>', 'a service, or profile:NAME; missing dependencies come first', subjectName)
       .addArgument(more)
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
       .addOption(artifactOption())
@@ -132,7 +132,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('plan')
     .description('print what up or rollback would do and how it differs from what runs; change nothing')
-    .argument('<target-or-profile>', 'a service; of several, or of profile:NAME, the order is printed', subjectName)
+    .argument('<service-or-profile>', 'a service; of several, or of profile:NAME, the order is printed', subjectName)
     .addArgument(more)
     .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')
     .addOption(
@@ -158,7 +158,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('status')
     .description('show the health, commit and URL of each service, and any trouble')
-    .argument('[target]', 'a service, or batch:ID', targetOrBatch)
+    .argument('[service]', 'a service, or batch:ID', targetOrBatch)
     .option('-w, --watch', 'update the display on every change')
     .addOption(verbose)
     .action(async (target: string | undefined, { watch }: { watch?: boolean }, command: Command) => {
@@ -183,11 +183,18 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('logs')
     .description('show the logs of a service’s most recent start')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .option('-f, --follow', 'keep printing new lines')
-    .option('-n, --lines <lines>', 'show only the last N lines', wholeNumber)
+    .option('-n, --lines <lines>', 'show only the last N lines (of a search: 1000)', wholeNumber)
     .option('--since <when>', 'show every start from then on: 30s, 10m, 2h, 7d, or a date and time', momentName)
-    .option('--grep <pattern>', 'show only lines that match a regular expression', regularExpression)
+    .addOption(new Option('--until <when>', 'show no line after then').argParser(momentName).conflicts('follow'))
+    .option('--search <text>', 'find a text, in any case, in every kept start; with --access, in the paths')
+    .addOption(new Option('--status <code>', 'show the requests answered with 404, 5xx…').implies({ access: true }))
+    .addOption(
+      new Option('--grep <pattern>', 'show only lines that match a regular expression')
+        .argParser(regularExpression)
+        .conflicts(['search', 'until', 'status']),
+    )
     .option(
       '--process <name>',
       'show one process or job (the service is main), or a failed step: build or rehearsal',
@@ -211,7 +218,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('exec')
     .description('run a command or a shell in a service, with its data read-only')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('[command...]', 'after --: the command; a shell without one')
     .option('--with-lease', 'let it write the data, as the live version does; the next deployment or restart ends it')
     .addOption(reason)
@@ -224,7 +231,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .command('inspect')
     .addOption(verbose)
     .description('show the details of a service, operation or release, and why a deployment failed')
-    .argument('[id]', `a service, batch:ID, or any id or commit that Idunn prints, whole or short ${OR_HERE}`)
+    .addArgument(orHere('[id]', 'a service, batch:ID, or any id or commit that Idunn prints, whole or short'))
     .action(async (id: string, _options, command: Command) => {
       if (isBatchId(id)) {
         const { aboutBatch } = await import('../batches/batch.ts');
@@ -236,7 +243,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   idunn
     .command('verify')
     .description('verify the live release, from its files to the running process')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .option('--source', 'also check the tree and recipe against the repository’s commit')
     .option('--verbose', 'on a terminal, show each check with its hashes')
     .action(async (target: string, _options, command: Command) => {
@@ -247,7 +254,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     idunn
       .command('takeover')
       .description('take a service’s data over from another owner or an unrecorded process')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .option('--confirm <name>', 'the owner (FLEET/TARGET) to replace, or the process (act-…) to stop', standingName),
   ).action(async (target: string, _options, command: Command) => {
     const { takeover } = await import('../deploy/takeover.ts');
@@ -257,7 +264,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     idunn
       .command('restart')
       .description('start a new process of the live version and switch to it')
-      .argument('<target-or-profile>', 'a service, or profile:NAME; dependencies go first', subjectName)
+      .argument('<service-or-profile>', 'a service, or profile:NAME; dependencies go first', subjectName)
       .addArgument(more)
       .addOption(parallel)
       .addOption(verbose),
@@ -278,7 +285,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       idunn
         .command(kind)
         .description(what)
-        .argument('[operation]', `its id, as idunn status shows it, or its service ${OR_HERE}`),
+        .addArgument(orHere('[operation]', 'its id, as idunn status shows it, or its service')),
     ).action(async (transaction: string, _options, command: Command) => {
       if (kind === 'cancel' && isBatchId(transaction)) {
         noPreconditions(command, 'a batch');
@@ -297,7 +304,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .command('incidents')
     .addOption(verbose)
     .description('list the open incidents')
-    .argument('[target]', 'show only this service')
+    .argument('[service]', 'show only this service')
     .option('--all', 'include closed incidents')
     .action(async (target: string | undefined, _options, command: Command) => {
       const { incidents } = await import('../incidents/incidents.ts');
@@ -350,7 +357,7 @@ function stopCommands(idunn: Command, environment: Environment, finish: Finish, 
     const command = stop
       .command(verb)
       .description(what)
-      .argument('[target]', `a service ${OR_HERE}; use --fleet instead for all services`, targetName)
+      .addArgument(orHere('[service]', 'a service; use --fleet instead for all services').argParser(targetName))
       .addOption(new Option('--whole-fleet').hideHelp())
       .option('--store <file>', 'use this record file directly, without a fleet or a daemon')
       .option('--target-id <id>', 'with --store: the record’s service', targetName)

@@ -17,7 +17,7 @@ export function lifeCommands(release: Command, environment: Environment, finish:
   release
     .command('list')
     .description('list the builds of the fleet, or the releases that a service can roll back to')
-    .argument('[target]', 'a service', targetName)
+    .argument('[service]', 'a service', targetName)
     .addOption(verbose)
     .action(async (target: string | undefined, _options, command: Command) => {
       if (target === undefined) return finish(await (await life()).listLives(environment, command.optsWithGlobals()));

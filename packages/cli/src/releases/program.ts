@@ -10,7 +10,7 @@ export function releaseCommands(idunn: Command, environment: Environment, finish
     idunn
       .command('rollback')
       .description('go back to an earlier release and its settings, without a build')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .option(
         '--to <build>',
         'a build, commit or release from idunn release list (default: the previous release)',

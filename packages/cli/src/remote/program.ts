@@ -96,7 +96,7 @@ export function accessCommands(idunn: Command, environment: Environment, finish:
       .description(description)
       .option('--file <file>', 'the authorized_keys file (default: ~/.ssh/authorized_keys)');
   subcommand('add', 'let a key run up for one service, and nothing else')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('<name>', 'the key’s name, which idunn history shows', accessName)
     .argument('[public-key]', 'the file of the public key; - is standard input', '-')
     .option('--print', 'print the line instead of adding it')
@@ -118,7 +118,7 @@ export function accessCommands(idunn: Command, environment: Environment, finish:
     .command('bridge', { hidden: true })
     .description('carry the daemon’s API over the standard streams; ssh starts it for --host')
     .option('--key <name>', 'the name of the restricted key that logged in', accessName)
-    .option('--target <target>', 'the service that the key may deploy', targetName)
+    .option('--target <service>', 'the service that the key may deploy', targetName)
     .action(async (_options, command: Command) => {
       const { bridge } = await import('./bridge.ts');
       finish(await bridge(environment, command.optsWithGlobals()));

@@ -1,5 +1,6 @@
 import { type DeepReadonly, type Fault, OBSERVER, type RefusalAnswer } from '@idunn/client';
 import { likelyCause } from '@idunn/client/steps';
+import { remedyFor } from '@idunn/client/words';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
@@ -9,7 +10,7 @@ type Detail = DeepReadonly<RefusalAnswer>['detail'];
 const SHOWN_LINES = 30;
 
 /** A human-readable refusal: code and reason, the evidence, and what to do next (F5, F7, F11). */
-export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style): string[] {
+export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style, service = '_fleet'): string[] {
   const faults = faultsOf(refusal.detail);
   const cause = likelyCause(refusal);
   return [
@@ -17,7 +18,7 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(style.isBrief ? briefDetail(refusal) : refusal.detail, '  ', style)),
     ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${cause.split('\n').map(printable).join('\n  ')}`]),
-    `${style.bold('what to do:')} ${refusal.remedy}`,
+    `${style.bold('what to do:')} ${remedyFor(service, refusal.remedy)}`,
   ];
 }
 

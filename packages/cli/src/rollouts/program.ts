@@ -24,7 +24,7 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
     .command('rollout')
     .description('see and steer the stages of a deployment; idunn up begins them');
   const add = (name: string, what: string): Command =>
-    rollout.command(name).description(what).argument('<target>', 'a service', targetName);
+    rollout.command(name).description(what).argument('<service>', 'a service', targetName);
   add('status', 'show the newest rollout: its stages, the counts of both sides, and each decision')
     .addOption(verbose)
     .action(async (target: string, _options, command: Command) => {

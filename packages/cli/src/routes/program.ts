@@ -14,7 +14,7 @@ export function maintenanceCommands(idunn: Command, environment: Environment, fi
     maintenance
       .command(verb)
       .description(what)
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .addOption(reason)
       .action(async (target: string, _options, command: Command) => {
         const { setMaintenance } = await import('./maintenance.ts');

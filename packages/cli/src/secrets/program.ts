@@ -3,7 +3,7 @@ import { SECRET_NAME, SECRET_NAME_RULE } from '@idunn/kernel/text';
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
-import { OR_HERE } from '../program/here.ts';
+import { orHere } from '../program/here.ts';
 import { type Finish, reason, withTransactionOptions } from '../program/options.ts';
 import type * as Commands from './secret.ts';
 
@@ -36,7 +36,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('set')
     .description('store a value from standard input or a hidden prompt')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('<name>', 'the name of the secret')
     .allowExcessArguments()
     .addOption(generate)
@@ -49,7 +49,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('keygen')
     .description('store a new deploy key for an ssh repository, and print its public half')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('[name]', 'the name of the secret', 'deploy-key')
     .option('--replace', 'replace a stored secret of this name')
     .addOption(reason)
@@ -61,7 +61,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('import')
     .description('store every variable of an env file')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('[file]', 'the env file; - is standard input', '-')
     .addOption(new Option('--format <tool>', 'read the file as this tool does').choices(ENV_FORMATS))
     .option('--allow-empty', 'let an empty value replace a stored one')
@@ -73,7 +73,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('list')
     .description('list the secrets, their sources, and who changed them when')
-    .argument('[target]', 'show only this service', targetName)
+    .argument('[service]', 'show only this service', targetName)
     .action(async (target: string | undefined, _options, command: Command) => {
       finish(await (await commands()).listSecrets(environment, target, command.optsWithGlobals()));
     });
@@ -81,7 +81,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     secret
       .command('rotate')
       .description('replace a value and switch to a process that has it, or replace the machine’s key')
-      .argument('[target]', `a service ${OR_HERE}`, targetName)
+      .addArgument(orHere('[service]', 'a service').argParser(targetName))
       .argument('[name]', 'the name of the secret')
       .allowExcessArguments()
       // A repeat with the same operation id would store another value without restarting again.
@@ -101,7 +101,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
   secret
     .command('remove')
     .description('delete a stored value')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .argument('<name>', 'the name of the secret')
     .addOption(reason)
     .action(async (target: string, name: string, _options, command: Command) => {

@@ -22,7 +22,7 @@ export function renderBriefInspect(answer: Inspect, options: BriefOptions): stri
     ...(kind === 'target' ? renderBriefTarget(value, options) : []),
     ...(kind === 'transaction' ? operationLines(value, dossier !== null, options) : []),
     ...(staged === undefined ? [] : ['', ...renderRollout({ ...staged, refusal: null }, style)]),
-    ...(failure ? ['', ...renderRefusal(failure, style)] : []),
+    ...(failure ? ['', ...renderRefusal(failure, style, kind === 'target' ? value.target : undefined)] : []),
     ...(dossier === null ? [] : buildLines(dossier, kind === 'target' ? 'Live build' : 'Build', style)),
     '',
     style.dim('--verbose shows every detail'),

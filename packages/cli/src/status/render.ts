@@ -1,12 +1,12 @@
 import type { IncarnationStatus, Status, TargetStatus } from '@idunn/client';
 import { OBSERVER } from '@idunn/client';
+import { remedyFor } from '@idunn/client/words';
 import { isReasonToLeave } from '@idunn/install/adopt';
 import { renderBatch } from '../batches/render.ts';
 import { replicaLines } from '../down/render-replicas.ts';
 import { migrationText } from '../follow/migration.ts';
 import { waitText } from '../follow/phases.ts';
 import { dependencyLine } from '../graph/render.ts';
-import { remedyFor } from '../incidents/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
 import { machineTable, silenceLines } from '../machines/render.ts';
 import { renderRegion } from '../region/render.ts';

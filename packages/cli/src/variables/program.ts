@@ -44,7 +44,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
     env
       .command('set')
       .description('set variables, and deploy the live commit with them')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .argument('[variables...]', 'NAME=VALUE; with --secret, a NAME alone reads its value from standard input')
       .option('--secret', 'store the values encrypted, and never show them'),
   ).action(async (target: string, words: string[], { secret }: { secret?: boolean }, command: Command) => {
@@ -68,7 +68,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
     env
       .command('unset')
       .description('remove variables, and deploy the live commit without them')
-      .argument('<target>', 'a service', targetName)
+      .argument('<service>', 'a service', targetName)
       .argument('[names...]', 'names of variables'),
   ).action(async (target: string, names: string[], _options, command: Command) => {
     checkNames(command, names);
@@ -78,7 +78,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
   env
     .command('list')
     .description('list the variables, and which are not deployed yet; a secret shows only its name')
-    .argument('<target>', 'a service', targetName)
+    .argument('<service>', 'a service', targetName)
     .action(async (target: string, _options, command: Command) => {
       finish(await (await commands()).listVariables(environment, target, command.optsWithGlobals()));
     });

@@ -201,6 +201,7 @@ export interface ApiParts {
   hasLadder?(): boolean;
   ladder(): Promise<Outcome<LadderAnswer>>;
   readonly logs: LogReader;
+  readonly revisionOfLaunch?: (activation: string) => Promise<string | undefined>;
   readonly changeStop: ChangeStop;
   readonly execs: ExecService;
   readonly secrets: SecretParts;

@@ -14,7 +14,7 @@ const LINES_DEFAULT = 100;
 /** `GET /v1/targets/:target/logs` and `…/logs/follow` for the main process, `…/logs/entries` for all. */
 export function logsRoutes(
   server: FastifyInstance,
-  parts: Pick<ApiParts, 'logs' | 'requester'>,
+  parts: Pick<ApiParts, 'logs' | 'revisionOfLaunch' | 'requester'>,
   knows: KnowsTarget,
   knowsAtHome: KnowsTarget,
 ): void {
@@ -50,14 +50,20 @@ export function logsRoutes(
       { ...chosen.value, ...(isSearch(asked.query) && { lines: null }) },
       asked.signal,
     );
+    const revisions = new Map<string, string | undefined>();
     return streamLog(
       asked,
       'application/x-ndjson',
       searchLog<TimedLine>(lines, asked.query, ({ line, fromMs }) => ({ text: line, atMs: fromMs })),
-      (read) =>
-        (Array.isArray(read) ? read.map((one) => entry(target, one)) : [{ ...end, ...read }])
-          .map((one) => `${JSON.stringify(one)}\n`)
-          .join(''),
+      async (read) => {
+        if (!Array.isArray(read)) return `${JSON.stringify({ ...end, ...read })}\n`;
+        for (const { activation } of read) {
+          if (!revisions.has(activation)) revisions.set(activation, await parts.revisionOfLaunch?.(activation));
+        }
+        return read
+          .map((one) => `${JSON.stringify({ ...entry(target, one), revision: revisions.get(one.activation) })}\n`)
+          .join('');
+      },
     );
   });
 }
@@ -67,14 +73,14 @@ export async function streamLog<Item>(
   { request, reply, signal }: Pick<ParsedRequest<'readLogs'>, 'request' | 'reply' | 'signal'>,
   type: string,
   items: AsyncIterable<Item>,
-  textOf: (item: Item) => string,
+  textOf: (item: Item) => string | Promise<string>,
 ): Promise<null> {
   reply.hijack();
   reply.raw.writeHead(200, { 'content-type': `${type}; charset=utf-8`, [API_HEADER]: String(API_VERSION) });
   reply.raw.flushHeaders();
   try {
     for await (const item of items) {
-      if (!reply.raw.write(textOf(item))) await once(reply.raw, 'drain', { signal });
+      if (!reply.raw.write(await textOf(item))) await once(reply.raw, 'drain', { signal });
     }
     reply.raw.end();
   } catch (fault) {

@@ -13,3 +13,8 @@ export const whoseLog =
     const replica = replicaIn(name);
     return { ...log, replica, ...(replica > scale.highest ? { scaledAway: true } : {}) };
   };
+
+export async function revisionOfLaunch(store: RecordReader, activation: string): Promise<string | undefined> {
+  const issued = await readRecord(store, 'activation', activation);
+  return issued ? (await readRecord(store, 'incarnation', issued.incarnation))?.release.revision : undefined;
+}

@@ -53,7 +53,7 @@ export function listVariables(
 export function writtenFor(
   binding: Binding,
   { name, value }: ChangeVariablesRequest['variables'][number],
-  { secret = false, force = false }: Pick<ChangeVariablesRequest, 'secret' | 'force'>,
+  { secret = false, plain = [], force = false }: Pick<ChangeVariablesRequest, 'secret' | 'plain' | 'force'>,
 ): Outcome<WrittenVariable | null> {
   const before = settingOf(boundTo(binding, name));
   if (before?.kind === 'slots' && !force) {
@@ -62,7 +62,7 @@ export function writtenFor(
   }
   if (value === null) return ok(null);
   // A password that is set again must not end up in the binding, which others can read.
-  if (!secret && before?.kind !== 'secret') return ok({ text: value });
+  if ((!secret || plain.includes(name)) && before?.kind !== 'secret') return ok({ text: value });
   if (value === '') {
     const remedy = `For an empty text, run idunn env unset ${binding.target} ${name}, and set it without --secret.`;
     return refused(refusal('secret-input-invalid', `${name} is a secret, which cannot be empty.`, { remedy }));

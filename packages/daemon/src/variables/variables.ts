@@ -67,7 +67,7 @@ export function variableParts(
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
     const whyLocked = (one: (typeof given.variables)[number]) =>
-      isSession ? whyVariableLocked(binding, one, given.secret) : undefined;
+      isSession ? whyVariableLocked(binding, one, given.secret && !given.plain?.includes(one.name)) : undefined;
     const pasted =
       given.envText === undefined ? null : (await import('./env-text.ts')).readEnvText(binding, given, whyLocked);
     if (pasted?.ok === false) return pasted;

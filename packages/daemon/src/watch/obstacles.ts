@@ -57,7 +57,7 @@ export function needsTrial(way: WayBack): boolean {
 
 /** Why Idunn may not roll back by itself, or `null` if it may. */
 export function whyNoRollback(way: WayBack, trial: OldVersionTrial): string | null {
-  if (!way.isAllowed) return 'the binding lacks watch.roll_back = true';
+  if (!way.isAllowed) return 'automatic rollback is off';
   if (way.isFrozen) return 'the service is frozen; a rollback by hand also waits for idunn freeze clear';
   if (way.doubt !== null) return way.doubt;
   if (way.deployed === null) return 'it no longer knows what the deployment changed';

@@ -149,7 +149,7 @@ const migration = (breaksOld: string[], changes = ['drops a.b']) => ({
 });
 
 for (const [wayBack, why, client, trial] of [
-  [{ isAllowed: false }, /lacks watch\.roll_back/],
+  [{ isAllowed: false }, /rollback is off/],
   [{ isFrozen: true }, /frozen/],
   [migration(['drops a.b']), /breaks the old version/],
   [migration([]), /unproven on it \(no sandbox/],

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { type Purpose, purposeOf } from '@idunn/schemas/variable-names';
 import { type Facts, isShell, placeOf, sources, textOf } from '../facts.ts';
 import { nameOf } from './manifest.ts';
 
@@ -140,37 +141,4 @@ function shownPurpose(name: string, fallback: string | null, line: string): Purp
   return purpose.startsWith('state-') && /^(?:S3|AWS|GCS|AZURE|GEO)/.test(name) ? 'other' : purpose;
 }
 
-/** What a variable is for, by its name. */
-export type Purpose =
-  | 'port'
-  | 'host'
-  | 'state-path'
-  | 'state-root'
-  | 'state-file'
-  | 'state-url'
-  | 'secret'
-  | 'known'
-  | 'other';
-
-/** A setting that concerns a secret but is not one. */
-const ABOUT_A_SECRET =
-  /_(?:ENDPOINT|TTL|LIFETIME|EXPIRY|EXPIRES_IN|TIMEOUT|LENGTH|ALGORITHM|ENABLED|HEADER|TYPE)$|EXPIRE/;
-
-export function purposeOf(name: string): Purpose {
-  const upper = name.toUpperCase();
-  if (ABOUT_A_SECRET.test(upper)) return 'other';
-  if (/^(?:[A-Z]+_)*PORT$/.test(upper)) return 'port';
-  if (/^(?:(?:[A-Z]+_)*HOST|BIND(?:_ADDRESS)?|LISTEN_ADDRESS)$/.test(upper)) return 'host';
-  if (/(?:^|_)(?:DATABASE|DB|SQLITE)_URL$/.test(upper)) return 'state-url';
-  if (/(?:^|_)(?:DATABASE|DB|SQLITE)(?:_?(?:PATH|FILE|FILENAME|NAME))?$/.test(upper)) return 'state-path';
-  if (/(?:^|_)(?:DATA|STATE|STORAGE|UPLOADS?)_?(?:DIR|DIRECTORY|PATH|ROOT)$/.test(upper)) return 'state-root';
-  if (/(?:^|_)(?:DATA|STATE|STORAGE|STORE)_?(?:FILE|FILENAME)$/.test(upper)) return 'state-file';
-  if (/SECRET|TOKEN|PASSWORD|PASSWD|API_?KEY|PRIVATE_?KEY|CREDENTIAL/.test(upper))
-    return /_(?:DIR(?:NAME|ECTORY)?|FOLDER|PATH|FILE|NAME)$|(?:TOKEN|PASSWORD|RESET)_UR[LI]$/.test(upper)
-      ? 'other'
-      : 'secret';
-  return KNOWN.test(upper) ? 'known' : 'other';
-}
-
-/** Variables that Idunn sets itself, or that a program can do without. */
-const KNOWN = /^(?:NODE_ENV|NODE_OPTIONS|PYTHON\w+|PATH|HOME|USER|TZ|LANG|CI|NO_COLOR|TMPDIR)$/;
+export { purposeOf };

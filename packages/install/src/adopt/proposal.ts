@@ -1,5 +1,6 @@
 import { basename, relative } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
+import { looksSecret } from '@idunn/client/words';
 import {
   declaredFact,
   type Facts,
@@ -13,7 +14,7 @@ import {
 } from '@idunn/init';
 import { doubtsOfUnit } from './fitness.ts';
 import { type Data, isWithin, type Service } from './service.ts';
-import { commandIn, looksSecret, type Moved, secretArgument, slotOf, withSlots } from './slots.ts';
+import { commandIn, type Moved, secretArgument, slotOf, withSlots } from './slots.ts';
 import { leftBehind } from './stores.ts';
 import { decline, unsupported } from './why.ts';
 

@@ -1,6 +1,7 @@
 import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
-import { isInterpreter, purposeOf } from '@idunn/init';
+import { looksSecret, SECRET_VALUE } from '@idunn/client/words';
+import { isInterpreter } from '@idunn/init';
 import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
 
 /** The address and paths that Idunn chooses from now on. */
@@ -33,12 +34,6 @@ export function withSlots(word: string, name: string | null, { listen, stores, p
   const [, flag = '', value] = /^(--?[\w-]+=)?(.*)$/s.exec(word) ?? [];
   return value === '0.0.0.0' || value === '::' || (isOwn && value === listen.host) ? `${flag}{endpoint-host}` : word;
 }
-
-const SECRET_NAME = /(?:^|_)(?:KEYS?|PASS|PASSPHRASE|PW|SALT|PEPPER|DSN|AUTH|WEBHOOK)(?:_|$)/i;
-const SECRET_VALUE = /:\/\/[^/\s]*:[^/\s]*@|-----BEGIN |^(?=.*\d)(?=.*[A-Za-z])[\w+=-]{24,}$/;
-
-export const looksSecret = (name: string, value: string): boolean =>
-  purposeOf(name) === 'secret' || SECRET_NAME.test(name) || SECRET_VALUE.test(value);
 
 /** The option whose value looks secret, or the position of such an argument. `null` if there is none. */
 export function secretArgument(argv: readonly string[]): string | null {

@@ -15,7 +15,9 @@ export const operatingErrors = entries({
   }),
   'errors-after-deployment': userFinal({
     reason: 'Visitors get clearly more errors since a deployment.',
-    remedy: 'Read the errors in idunn logs SERVICE. Run idunn rollback SERVICE to go back, or deploy a fix.',
+    remedy:
+      'Read the errors in idunn logs SERVICE. Run idunn rollback SERVICE to go back, or deploy a fix. ' +
+      'watch.roll_back = true in the binding turns automatic rollback on.',
   }),
   'many-errors': systemRetryable({
     reason: 'Many of the service’s requests fail.',
@@ -23,7 +25,7 @@ export const operatingErrors = entries({
   }),
   'memory-low': systemRetryable({
     reason: 'The machine is running out of memory.',
-    remedy: 'Run idunn status SERVICE to see what each service uses. Limit the largest, or add memory or swap.',
+    remedy: 'Run idunn status with a service’s name to see what it uses. Limit the largest, or add memory or swap.',
   }),
   unhealthy: systemRetryable({
     reason: 'The service’s health check has failed for a minute, or a worker keeps dying.',

@@ -1,11 +1,36 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { withoutIds } from '@idunn/client/timeline';
+import { remedyFor } from '@idunn/client/words';
+import type { ReactNode } from 'react';
+import { useRoute } from 'wouter';
+import { adviceFor } from './advice.ts';
 
 /** Renders a message from the daemon, with the text between backticks as code. */
 export const Prose = ({ text }: { readonly text: string }) =>
   text
     .split(/`([^`]+)`/)
     .map((piece, index) => (index % 2 === 0 ? withoutIds(piece) : <code key={index}>{piece}</code>));
+
+type AdviceProps = Pick<RefusalAnswer, 'code' | 'remedy'> & { readonly target?: string; readonly children?: ReactNode };
+
+/** What to do in the page. Commands, settings and `children` lie behind “Details”. */
+export function Advice({ code, remedy, target, children }: AdviceProps) {
+  const [, shown] = useRoute('/services/:target');
+  const advice = adviceFor(code, remedy);
+  const full = <Prose text={remedyFor(target ?? shown?.target ?? '_fleet', remedy)} />;
+  return (
+    <>
+      <p>{advice ?? full}</p>
+      {(advice ?? children) && (
+        <details>
+          <summary>Details</summary>
+          {advice && <p>{full}</p>}
+          {children}
+        </details>
+      )}
+    </>
+  );
+}
 
 export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonly refusal: RefusalAnswer }) {
   const { lastLines } = (detail ?? {}) as { lastLines?: unknown };
@@ -14,18 +39,14 @@ export function Refusal({ refusal: { code, reason, remedy, detail } }: { readonl
       <p className={/^[a-z]+ /.test(reason) ? 'sentence' : undefined}>
         <Prose text={reason} />
       </p>
-      <p>
-        <Prose text={remedy} />
-      </p>
       {Array.isArray(lastLines) && lastLines.length > 0 && <pre>{lastLines.join('\n')}</pre>}
-      <details>
-        <summary>Details</summary>
+      <Advice code={code} remedy={remedy}>
         <pre>
           {code}
           {'\n'}
           {typeof detail === 'string' ? detail : JSON.stringify(detail ?? undefined, null, 2)}
         </pre>
-      </details>
+      </Advice>
     </div>
   );
 }

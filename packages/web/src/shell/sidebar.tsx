@@ -1,5 +1,5 @@
-import { type ReactNode, useState } from 'react';
-import { Link, useLocation } from 'wouter';
+import { type ReactNode, useEffect, useState } from 'react';
+import { Link, useLocation, useSearch } from 'wouter';
 import { Mark } from '../components/mark.tsx';
 import { useConnection, useFleet, useLive } from '../live/index.ts';
 import { mayOperate, seesAll, useSession } from '../session.ts';
@@ -13,6 +13,7 @@ const CONNECTIONS = { connecting: 'Connecting', live: 'Connected', stale: 'Offli
 export function Sidebar({ account }: { readonly account: ReactNode }) {
   const [path] = useLocation();
   const [isOpen, setOpen] = useState(false);
+  useEffect(() => setOpen(false), [path, useSearch()]);
   const fleet = useFleet();
   const { state } = useConnection();
   const incidents = useLive(openIncidents);

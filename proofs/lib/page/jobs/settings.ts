@@ -60,7 +60,7 @@ export const jobs: PageJobs = async ({ fleet, open, look, quick }) => {
 
   await press(page, 'Paste .env');
   await fill('Lines', `# mine\r\nexport GREETING="${MARKUP}"\r\nPORT=3000\r\nEXTRA={state-root}\r\nAPI_KEY=${SECRET}2`);
-  await page.getByRole('checkbox', { name: 'Secret' }).uncheck();
+  await page.getByRole('checkbox', { name: 'GREETING' }).uncheck();
   await page.getByRole('checkbox', { name: 'Apply now' }).waitFor();
   await look('paste');
   await submit(page, 'Save', `${LIVE} PORT was left out.`);
@@ -127,6 +127,11 @@ export const jobs: PageJobs = async ({ fleet, open, look, quick }) => {
   await log.getByText(`started with ${MARKUP}`).waitFor();
   await diary.get('/write/later');
   await log.getByText('wrote later').waitFor();
+  await page.getByLabel('Time').selectOption('Last hour');
+  await log
+    .getByText(/ [0-9a-f]{7} main/)
+    .first()
+    .waitFor();
   await look('logs');
   claims.push(
     claim('a log is followed, as text', await isText()),

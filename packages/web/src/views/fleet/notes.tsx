@@ -1,10 +1,11 @@
 import type { TargetStatus } from '@idunn/client';
 import { ordinaryWait } from '@idunn/client/steps';
 import { nameOfActor } from '@idunn/client/timeline';
-import { besideSilence, incidentTitle, podsText, symptomText } from '@idunn/client/words';
+import { besideSilence, incidentTitle, podsText, remedyFor, symptomText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
+import { adviceFor } from '../../components/advice.ts';
 import { Ago, Prose } from '../../components/index.ts';
 import { Silence } from '../../components/silence.tsx';
 import { remedyOf } from '../incidents/open.ts';
@@ -72,10 +73,11 @@ const timed = (before: string, at: string, after = '', bare = false) => (
 export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
   const { target, machine, transaction, continuity, down, away, adoption, hold, replicas, pods } = status;
   const notes: ReactNode[] = [];
-  const add = (note: NoteProps): void => {
+  const add = (note: NoteProps, code = ''): void => {
     const buttons = note.remedy && <RemedyButtons remedy={note.remedy} target={target} />;
+    const remedy = remedyFor(target, note.remedy ?? '');
     notes.push(
-      <Note key={notes.length} {...note}>
+      <Note key={notes.length} {...note} remedy={adviceFor(code, remedy) ?? remedy}>
         {note.children ?? buttons}
       </Note>,
     );
@@ -97,7 +99,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
   const incidents = besideSilence(status).map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
   for (const { code, since, detail, remedy } of incidents) {
-    add({ tone: 'bad', title: timed(`${incidentTitle(code)} for`, since, ':', true), text: detail, remedy });
+    add({ tone: 'bad', title: timed(`${incidentTitle(code)} for`, since, ':', true), text: detail, remedy }, code);
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
   const doing = wait ? ordinaryWait(wait) : '';

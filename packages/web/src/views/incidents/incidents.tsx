@@ -6,7 +6,7 @@ import { RemedyButtons } from '../../actions/action-button.tsx';
 import { useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { FleetCommand } from '../../components/command.tsx';
-import { Ago, Duration, dateTimeText, Health, Prose, Refusal, Shape } from '../../components/index.ts';
+import { Advice, Ago, Duration, dateTimeText, Health, Prose, Refusal, Shape } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
 import { useFleet, useIsStale, useLive, useTargetNames, useTargets } from '../../live/index.ts';
@@ -71,16 +71,13 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
       <p title={detail}>
         <Prose text={abridged(detail)} />
       </p>
-      <p>
-        <strong>What to do:</strong> <Prose text={isHeld ? 'Ask the person who set the hold, or clear it.' : remedy} />
-      </p>
+      <Advice code={code} target={subject} remedy={isHeld ? 'Ask the person who set the hold, or clear it.' : remedy}>
+        {commands.length > 0 && commands.map((line) => <FleetCommand key={line} line={line} />)}
+      </Advice>
       <div className="row">
         <RemedyButtons remedy={commands.join('; ')} target={target} />
         {commands.includes(`idunn logs ${subject}`) && <Link href={`/services/${subject}?tab=log`}>Read the log</Link>}
         {/idunn doctor|region/.test(remedy) && <Link href="/machines">Check the machines</Link>}
-        {commands.map((line) => (
-          <FleetCommand key={line} line={line} />
-        ))}
       </div>
     </article>
   );

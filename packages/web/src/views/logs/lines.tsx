@@ -1,5 +1,5 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
-import { memo, useLayoutEffect, useRef } from 'react';
+import { memo, useCallback, useLayoutEffect, useRef } from 'react';
 import { after, now } from '../../clock.ts';
 
 const LINE_PX = 18;
@@ -40,29 +40,31 @@ export function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: 
 }
 
 const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
-  <div>
+  <>
     <span className="muted">
       {DAY.format(new Date(at)) !== DAY.format(now()) && `${DAY.format(new Date(at))} `}
       {TIME.format(new Date(at))} {source.padEnd(7)}
     </span>{' '}
     {text}
-  </div>
+  </>
 ));
 
 /** Renders only the visible lines, and follows new ones while the user is scrolled to the end. */
 export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
+  const lastTop = useRef(0);
   const list = useVirtualizer({
     count: lines.length,
     getScrollElement: () => box.current,
     estimateSize: () => LINE_PX,
+    getItemKey: useCallback((index: number) => lines[index]?.key ?? 0, [lines]),
     overscan: 10,
   });
   const inSight = list.getVirtualItems();
   useLayoutEffect(() => {
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
-  }, [lines]);
+  }, [lines, list.getTotalSize()]);
   return (
     <div
       ref={box}
@@ -72,15 +74,18 @@ export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; 
       aria-label={label}
       tabIndex={0}
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        isAtEnd.current = scrollHeight - scrollTop - clientHeight < LINE_PX;
+        // A wrapped line moves the end away once it is measured, so only scrolling up stops the following.
+        isAtEnd.current &&= scrollTop >= lastTop.current;
+        isAtEnd.current ||= scrollHeight - scrollTop - clientHeight < LINE_PX;
+        lastTop.current = scrollTop;
       }}
     >
       <div style={{ height: list.getTotalSize(), paddingTop: inSight[0]?.start, lineHeight: `${LINE_PX}px` }}>
-        {inSight
-          .flatMap(({ index }) => lines[index] ?? [])
-          .map((line) => (
-            <Row key={line.key} line={line} />
-          ))}
+        {inSight.map(({ index, key }) => (
+          <div key={key} ref={list.measureElement} data-index={index}>
+            {lines[index] && <Row line={lines[index]} />}
+          </div>
+        ))}
       </div>
     </div>
   );

@@ -14,7 +14,10 @@ const RETRY_MS = 3_000;
 type Entry = LogLine | LogEnd | AccessLine;
 
 function shown(entry: Entry): ShownLine[] {
-  if ('line' in entry) return [lineOf(entry.writtenBefore, `${entry.process} ${entry.replica ?? ''}`, entry.line)];
+  if ('line' in entry) {
+    const source = [entry.revision?.slice(0, 7), entry.process, entry.replica].filter(Boolean).join(' ');
+    return [lineOf(entry.writtenBefore, source, entry.line)];
+  }
   if ('dropped' in entry) return [lineOf(entry.at, '', `(${entry.dropped} requests were not logged)`)];
   if (!('path' in entry)) return [];
   const { at, status, method, host, path, durationMs, client } = entry;
@@ -99,8 +102,8 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
       </div>
       {stoppedAt && (
         <p className="notice warn">
-          The log is long, so the search stopped at {new Date(stoppedAt).toLocaleString()}. Set “From” to that time to
-          go on.
+          The log is long, so the search stopped at {new Date(stoppedAt).toLocaleString()}. Search from that time to go
+          on.
         </p>
       )}
       <Lines lines={lines} label={label} />

@@ -1,6 +1,7 @@
 import './logs.css';
-import { type FormEvent, useEffect, useRef } from 'react';
+import { type FormEvent, useEffect, useMemo, useRef } from 'react';
 import { Link, useSearchParams } from 'wouter';
+import { now } from '../../clock.ts';
 import { Empty } from '../../components/empty.tsx';
 import { Field } from '../../components/form.tsx';
 import { mayOperate, useSession } from '../../session.ts';
@@ -9,7 +10,8 @@ import { LogView } from './log-view.tsx';
 
 /** Stands for the access log where a process is named. No process can have this name. */
 const REQUESTS = '_requests';
-const FILTERS = ['process', 'text', 'status', 'since', 'until'];
+const FILTERS = ['process', 'text', 'status', 'since', 'until', 'minutes'];
+const PRESETS = { 15: 'Last 15 minutes', 60: 'Last hour', 1440: 'Last day', 10080: 'Last week', other: 'From… until…' };
 
 /** The filters of the page's address or of the form, with times in UTC. */
 function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
@@ -31,12 +33,14 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
   useEffect(() => {
     for (const input of form.current?.querySelectorAll('input') ?? []) input.value = input.defaultValue;
   }, [address]);
+  const { process = site ? REQUESTS : '', minutes = '', ...filters } = filtersOf(address);
+  const preset = filters['since'] || filters['until'] ? 'other' : minutes;
+  const since = useMemo(() => new Date(Number(preset) ? now() - Number(preset) * 60_000 : 0).toJSON(), [address]);
   if (!mayOperate(useSession(), target)) {
     return <Empty title="Logs are private">Only people who may change this service see them.</Empty>;
   }
-  const { process = site ? REQUESTS : '', ...filters } = filtersOf(address);
   const isAccess = process === REQUESTS;
-  const isSearch = Object.keys(filters).length > 0;
+  const isSearch = preset !== '' || Object.keys(filters).length > 0;
   const names = [
     'main',
     ...(lease ? ['migration'] : []),
@@ -45,13 +49,15 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
   ];
   // With `since` the daemon reads every kept deployment, and with `text` it limits the lines of all together.
   const query = {
-    ...(isSearch && { since: new Date(0).toJSON(), text: '' }),
+    ...(isSearch && { since, text: '' }),
     ...filters,
     ...(process && !isAccess && { process }),
   };
   function search(event: FormEvent<HTMLFormElement>): void {
     event.preventDefault();
-    setAddress({ tab: 'log', ...filtersOf(new FormData(event.currentTarget)) });
+    const fields = new FormData(event.currentTarget);
+    if (fields.get('minutes') !== 'other') for (const name of ['since', 'until']) fields.delete(name);
+    setAddress({ tab: 'log', ...filtersOf(fields) });
   }
   return (
     <section className="card log" aria-label="Logs">
@@ -65,6 +71,22 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
             <option value={REQUESTS}>Requests (access log)</option>
           </select>
         </Field>
+        <Field label="Time">
+          <select name="minutes" value={preset} onChange={(event) => event.target.form?.requestSubmit()}>
+            <option value="">{isSearch ? 'Any time' : 'Newest'}</option>
+            {Object.entries(PRESETS).map(([value, text]) => (
+              <option key={value} value={value}>
+                {text}
+              </option>
+            ))}
+          </select>
+        </Field>
+        {preset === 'other' &&
+          Object.entries({ since: 'From', until: 'Until' }).map(([name, label]) => (
+            <Field key={name} label={label}>
+              <input type="datetime-local" step={1} name={name} defaultValue={localTime(filters[name])} />
+            </Field>
+          ))}
         <Field label={isAccess ? 'Path contains' : 'Contains'}>
           <input type="search" name="text" defaultValue={filters['text']} />
         </Field>
@@ -73,12 +95,6 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
             <input name="status" size={9} placeholder="404 or 5xx" defaultValue={filters['status']} />
           </Field>
         )}
-        <Field label="From">
-          <input type="datetime-local" step={1} name="since" defaultValue={localTime(filters['since'])} />
-        </Field>
-        <Field label="Until">
-          <input type="datetime-local" step={1} name="until" defaultValue={localTime(filters['until'])} />
-        </Field>
         <button type="submit" className="primary">
           Search
         </button>

@@ -3,7 +3,7 @@ import { nameOfActor } from '@idunn/client/timeline';
 import { abridged, besideSilence, incidentTitle, symptomText } from '@idunn/client/words';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
-import { Ago, Copy, Prose, Refusal } from '../../components/index.ts';
+import { Advice, Ago, Copy, Prose, Refusal } from '../../components/index.ts';
 import { Silence } from '../../components/silence.tsx';
 
 /** Shows everything that blocks the target or needs an operator, each with its remedy. */
@@ -36,8 +36,9 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
               <p>
                 <strong>{incidentTitle(code)}</strong> for <Ago at={since} bare />: <Prose text={abridged(detail)} />
               </p>
-              <p>
-                <Prose text={remedy.replaceAll('SERVICE', target)} /> <RemedyButtons remedy={remedy} target={target} />
+              <Advice code={code} remedy={remedy} />
+              <p className="row">
+                <RemedyButtons remedy={remedy} target={target} />
               </p>
             </div>
           ))}
@@ -78,11 +79,8 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
             <strong>Restarting</strong>, after {continuity.streak} in a row. The next attempt is due{' '}
             <Ago at={continuity.nextAttemptAt} />.
           </p>
-          {continuity.lastFailure && (
-            <p>
-              {continuity.lastFailure.reason} {continuity.lastFailure.remedy}
-            </p>
-          )}
+          {continuity.lastFailure && <p>{continuity.lastFailure.reason}</p>}
+          {continuity.lastFailure && <Advice {...continuity.lastFailure} />}
         </div>
       )}
       {down && (

@@ -2,11 +2,12 @@ import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/cl
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
 import { nameOfActor, operationTitle, withoutIds } from '@idunn/client/timeline';
-import { errorLineOf, outputIn } from '@idunn/client/words';
+import { errorLineOf, outputIn, remedyFor } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
-import { Ago, durationText, Prose, Refusal } from '../../components/index.ts';
+import { adviceFor } from '../../components/advice.ts';
+import { Advice, Ago, durationText, Prose, Refusal } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts } from '../service/bits.tsx';
 import { Disclosure, Output, Sign, withoutColours } from './bits.tsx';
@@ -35,6 +36,8 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
   const { target, result, waitingOn } = tx;
   const steps = STARTS_CODE.test(tx.kind) ? stepsOf(tx, log, isOfSettings) : [];
   const visitors = tx.kind === 'continuity' ? null : visitorsOf(tx, steps);
+  const remedy = remedyFor(target, result?.refusal?.remedy ?? '');
+  const advice = adviceFor(result?.refusal?.code ?? '', remedy);
   const doing = waitingOn && ordinaryWait(waitingOn);
   const spared: DeploymentStep[] = visitors?.isSpared
     ? [{ name: 'switch', state: 'not run', facts: ['not reached'], output: [] }]
@@ -69,7 +72,7 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
       {waitingOn && doing === null && <Wait wait={waitingOn} target={target} />}
       {result?.refusal && (
         <p>
-          <strong>What to do:</strong> {likelyCause(result.refusal)} <Prose text={result.refusal.remedy} />
+          <strong>What to do:</strong> <Prose text={advice ?? remedy} /> {likelyCause(result.refusal)}
         </p>
       )}
       {result === null && (
@@ -81,6 +84,7 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
       )}
       {children}
       <Disclosure summary="Details">
+        {advice && <p>{remedy}</p>}
         <Machinery tx={tx} />
         {details}
       </Disclosure>
@@ -110,9 +114,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
 const Wait = ({ wait, target }: { readonly wait: WaitNoteAnswer; readonly target: string }) => (
   <div className="notice wait">
     <strong>Waiting for {withoutIds(wait.what)}</strong>
-    <p>
-      <Prose text={wait.remedy} />
-    </p>
+    <Advice code="" remedy={wait.remedy} target={target} />
     <div className="row">
       {wait.until && (
         <span>

@@ -5,6 +5,7 @@ import { Field, FormDialog } from '../../components/form.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { saveSecret, saveVariables } from './apply.ts';
 import type { VariableRow } from './rows.ts';
+import { secrecyIn, seemsSecret } from './secrecy.ts';
 
 export interface VariableEdit {
   readonly verb: 'Add' | 'Paste' | 'Set' | 'Change' | 'Remove';
@@ -13,30 +14,34 @@ export interface VariableEdit {
 
 /** A spelling checker may send what is typed to its maker. */
 const VERBATIM = { className: 'mono', spellCheck: false, autoCapitalize: 'none', autoComplete: 'off' };
-const LOOKS_SECRET = /SECRET|PASS|TOKEN|KEY|DSN|DATABASE_URL/i;
 
 export function EditDialog({
   status,
   verb,
   row,
+  rows,
   onClose,
-}: VariableEdit & Pick<TabProps, 'status'> & { onClose(this: void): void }) {
+}: VariableEdit & Pick<TabProps, 'status'> & { readonly rows: readonly VariableRow[]; onClose(this: void): void }) {
   const { target, admitted } = status;
   const [name, setName] = useState(row?.name ?? '');
   const [value, setValue] = useState(row?.value ?? '');
   const [choice, setChoice] = useState<boolean | null>(null);
   const kind = row?.kind ?? 'new';
-  const mayChoose = verb !== 'Remove' && (kind === 'new' || kind === 'text');
-  const secret = mayChoose
-    ? (choice ?? (verb === 'Paste' || (kind === 'new' && LOOKS_SECRET.test(name))))
-    : verb !== 'Remove';
+  const mayChoose = verb !== 'Remove' && verb !== 'Paste' && (kind === 'new' || kind === 'text');
+  const secret = mayChoose ? (choice ?? (kind === 'new' && seemsSecret(name, value))) : verb !== 'Remove';
+  const [choices, setChoices] = useState<ReadonlyMap<string, boolean>>(new Map());
+  const pasted = [...secrecyIn(verb === 'Paste' ? value : '')].map(([key, seems]) => {
+    const isFixed = rows.some((one) => one.name === key && one.kind === 'secret');
+    return { key, isFixed, isSecret: isFixed || (choices.get(key) ?? seems) };
+  });
+  const plain = pasted.filter(({ isSecret }) => !isSecret).map(({ key }) => key);
   function send(fields: FormData): Promise<Answer<unknown>> {
     const deploys = fields.has('deploys');
     // A pasted key often brings its line's end along.
     const text = value.replace(/^(.+)\n$/, '$1');
     if (kind === 'unused') return post(`/v1/targets/${target}/secrets/remove`, { name });
     if (kind === 'file') return saveSecret(target, name, text, deploys);
-    if (verb === 'Paste') return saveVariables(target, { variables: [], envText: value, secret, deploys });
+    if (verb === 'Paste') return saveVariables(target, { variables: [], envText: value, secret, plain, deploys });
     return saveVariables(target, { variables: [{ name, value: verb === 'Remove' ? null : text }], secret, deploys });
   }
   return (
@@ -61,12 +66,24 @@ export function EditDialog({
           <textarea
             {...VERBATIM}
             required={secret}
-            rows={verb === 'Paste' ? 10 : 3}
+            rows={verb === 'Paste' ? 6 : 3}
             value={value}
             onChange={(event) => setValue(event.target.value)}
           />
         </Field>
       )}
+      {pasted.length > 0 && <p>Tick the secrets. They are stored encrypted, and never shown again.</p>}
+      {pasted.map(({ key, isFixed, isSecret }) => (
+        <label key={key}>
+          <input
+            type="checkbox"
+            checked={isSecret}
+            disabled={isFixed}
+            onChange={() => setChoices(new Map(choices).set(key, !isSecret))}
+          />{' '}
+          <code>{key}</code> <span className="muted">{isSecret ? 'secret' : 'readable'}</span>
+        </label>
+      ))}
       {mayChoose && (
         <label>
           <input type="checkbox" checked={secret} onChange={(event) => setChoice(event.target.checked)} /> Secret:

@@ -92,7 +92,7 @@ function VariableTable({ status, version }: TabProps) {
           ))}
         </Table>
       )}
-      {edit && <EditDialog status={status} {...edit} onClose={() => setEdit(null)} />}
+      {edit && <EditDialog rows={rows} status={status} {...edit} onClose={() => setEdit(null)} />}
     </>
   );
 }

@@ -106,7 +106,7 @@ test('F5: a program that never becomes healthy is refused with the last answer, 
   const bad = shown(await bench.rehearse(await bench.program('service'), http('/bad'), { rehearsal }));
   assert.deepEqual([bad.probe?.status, bad.probe?.body], [503, 'not today: 1']);
   const silent = shown(await bench.rehearse(await bench.program('silent'), http('/'), { rehearsal }));
-  assert.match(silent.reason, /ECONNREFUSED.*not healthy within 1500 ms/);
+  assert.match(silent.reason, /ECONNREFUSED.*not healthy within 1\.5 s/);
   assert.deepEqual(await bench.leftovers(), []);
 });
 

@@ -1,0 +1,29 @@
+const AGAIN = 'push, and deploy again.';
+
+/** What a person can do in the page, by the code of a common failure. */
+const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
+  [/^step-(?:failed|not-started)$/, `Fix the error above, ${AGAIN}`],
+  [/^(?:step-timed-out|phase-deadline)$/, 'Deploy again. If it is too slow again, allow it more time.'],
+  [/^migration-(?:rehearsal-)?failed$/, `Fix the migration, ${AGAIN}`],
+  [
+    /^(?:rehearsal-failed|process-exited|candidate-(?:exited|failed))$/,
+    `Fix the error above, ${AGAIN} If a variable is missing or wrong, set it under Variables.`,
+  ],
+  [/^candidate-never-healthy$/, `Make the app answer its health check, ${AGAIN}`],
+  [/^(?:admitted-process-lost|process-down)$/, 'Read under Logs why it exited. Idunn restarts it automatically.'],
+  [/^(?:presence-lapsed|unhealthy)$/, 'Read its last lines under Logs. If the app hangs, restart it.'],
+  [/^errors-after-deployment$/, 'Roll back, or read the errors under Logs and deploy a fix.'],
+  [/^(?:many-errors|deployment-rolled-back)$/, 'Read the errors under Logs, and deploy a fix.'],
+  [/^deployment-failed$/, 'Open the deployment under Timeline to see why, and deploy a fix.'],
+  [/^job-failed$/, 'Read the job’s output under Logs, fix the cause, and run it again.'],
+];
+/** Any other remedy is about a particular cause, such as a full disk, and must stay in sight. */
+const GENERAL = /^(?:Read|Fix|Find|Check|Raise|Idunn restarts|Run idunn (?:history|inspect)) /;
+
+/** The daemon words its remedies for a terminal. Returns the page's own words, if it has any. */
+export function adviceFor(code: string, remedy: string): string | undefined {
+  if (remedy.startsWith('A later version may have changed the data.')) {
+    return 'Restore an earlier backup with its code, or deploy a fix. A later version may have changed the data.';
+  }
+  return GENERAL.test(remedy) ? ADVICE.find(([codes]) => codes.test(code))?.[1] : undefined;
+}

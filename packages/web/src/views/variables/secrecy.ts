@@ -1,0 +1,13 @@
+import { looksSecret } from '@idunn/client/words';
+
+/** A form errs further towards secret, because one click undoes that: an address or a long word may hold a token. */
+export const seemsSecret = (name: string, value: string): boolean =>
+  looksSecret(name, value) || /SECRET|PASS|PWD|TOKEN|KEY/i.test(name) || /=|:\/\/.*[@/].|[\w+/]{20}|\n./.test(value);
+
+const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"((?:\\.|[^"\\])*)"|'([^']*)'|(.*))/gm;
+
+/** Whether each name of a .env file seems secret. The daemon parses the file; a name missed here becomes a secret. */
+export function secrecyIn(text: string): ReadonlyMap<string, boolean> {
+  const pairs = [...text.matchAll(ASSIGNMENT)].map(([, name = '', ...value]) => [name, value.join('').trim()] as const);
+  return new Map(pairs.map(([name, value]) => [name, value !== '' && seemsSecret(name, value)]));
+}
