@@ -9,8 +9,8 @@ import { commitAll } from '../../scripts/lib/ghostlight-source.mjs';
 import { makeFleet } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
 
-/** These move with the clock, or with every report. */
-const MOVING = new Set(['observedAt', 'readAt', 'sequence', 'since', 'nextAttemptAt', 'until']);
+/** These move with the clock, or with every report. Only the status of one target has `lastHour`. */
+const MOVING = new Set(['observedAt', 'readAt', 'sequence', 'since', 'nextAttemptAt', 'until', 'lastHour']);
 const still = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (name, field: unknown) => (MOVING.has(name) ? undefined : field)));
 const codesOf = ({ incidents }: TargetStatus): string[] => incidents.map(({ code }) => code);

@@ -77,7 +77,9 @@ test('a server is set up for root and for a user, and everything is back after a
     // Git lets only bob read his clone, where the guesses of init are tried.
     const almanac = sh('sudo idunn up almanac; sudo idunn down almanac', bob);
     await Promise.all([almanac, sh('idunn up shop'), sh('idunn up ghostlight')]);
-    assert.match(await sh('pgrep --list-full --uid idunn-shop'), /almanac\.py[^]*worker\.py/);
+    // The server inherits this machine's users, and init avoids a name that is taken.
+    const user = await sh(`grep -oP '^user = "\\Kidunn-shop[^"]*' /etc/idunn/bindings/shop.toml`);
+    assert.match(await sh(`pgrep --list-full --uid ${user}`), /almanac\.py[^]*worker\.py/);
     assert.match(await sh('pgrep --list-full --uid ghost,ghost-2'), /src\/main\.js/);
     await sh(`curl --silent --fail --data '{"id":"kept","text":""}' http://127.0.0.1:8080/entries`);
   });
