@@ -216,3 +216,9 @@ export { howToKeep, refusedWrite } from './writes-text.ts';
 /** The catalogue's remedies name no service. `_fleet` is none. */
 export const remedyFor = (subject: string, remedy: string): string =>
   subject === '_fleet' ? remedy : remedy.replaceAll(/\bSERVICE\b/g, subject);
+
+/** Says “the app” for a launch that exited or is awaited. The id of an unknown writer stays: `takeover` asks for it. */
+export const withoutLaunchIds = (text: string): string =>
+  text
+    .replaceAll(/(?<=\b[Tt]he )process (?:of )?act-[0-9a-f]{8,}/g, 'app')
+    .replaceAll(/act-[0-9a-f]{8,}(?= (?:to|has said|has stopped|failed)\b)/g, 'the app');

@@ -1,6 +1,6 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { ordinaryWait } from '@idunn/client/steps';
-import { matchesAny, SENTENCES } from '@idunn/client/words';
+import { matchesAny, SENTENCES, withoutLaunchIds } from '@idunn/client/words';
 import { span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
@@ -30,7 +30,7 @@ export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Sty
   }
   if (wait.until !== null && lastedMs < NOTICED_AFTER_MS) return [];
   return [
-    `${style.note('waiting')} for ${printable(wait.what.replace(/\.$/, ''))}${limit}`,
+    `${style.note('waiting')} for ${printable(withoutLaunchIds(wait.what).replace(/\.$/, ''))}${limit}`,
     `${style.bold('what to do:')} ${printable(wait.remedy)}`,
   ];
 }

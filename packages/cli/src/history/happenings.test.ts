@@ -248,5 +248,7 @@ test('a message keeps an id only in a command', () => {
     withoutIds('The deployment of 0123456789ab by user:root/page failed (tx-0123abcd): run idunn expire tx-0123abcd'),
     'The deployment of 0123456 by root failed: run idunn expire tx-0123abcd',
   );
+  assert.equal(withoutIds('The process of act-0123abcd exited'), 'The app exited');
+  assert.equal(withoutIds('act-0123abcd runs'), 'act-0123abcd runs');
   assert.equal(withoutIds('tx-0123abcd is at work'), 'An operation is at work');
 });

@@ -55,7 +55,7 @@ export function renderTimeline(entries: readonly TimelineEntry[], style: Style):
     ]);
   const head = ['when (UTC)', 'service', 'who', '', 'what'].map((word) => style.dim(word));
   const failed = entries.find(({ transaction, tone }) => transaction !== undefined && tone === 'bad');
-  const hint = failed ? ['', `idunn inspect ${failed.transaction} shows why it failed.`] : [];
+  const hint = failed ? ['', `idunn inspect ${failed.transaction?.slice(0, 11)} shows why it failed.`] : [];
   return [...table([head, ...rows]).map((line) => line.trimEnd()), ...hint];
 }
 

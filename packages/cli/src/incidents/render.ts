@@ -1,5 +1,5 @@
 import type { Incidents } from '@idunn/client';
-import { remedyFor } from '@idunn/client/words';
+import { remedyFor, withoutLaunchIds } from '@idunn/client/words';
 import { abridged, dateTimeOf, incidentTitle, span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -18,7 +18,7 @@ export function renderIncidents({ incidents }: Incidents, style: Style): string[
       const sign = closedAt === null ? style.bad(signs.no) : style.good(signs.yes);
       return [
         `${sign} ${style.bold(name)}  ${incidentTitle(code)}  ${style.dim(when)}`,
-        `  ${printable(abridged(detail))}`,
+        `  ${printable(abridged(withoutLaunchIds(detail)))}`,
         ...(closedAt === null ? [`  what to do: ${remedyFor(subject, remedy)}`] : []),
       ];
     }

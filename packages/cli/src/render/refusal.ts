@@ -1,6 +1,6 @@
 import { type DeepReadonly, type Fault, OBSERVER, type RefusalAnswer } from '@idunn/client';
 import { likelyCause } from '@idunn/client/steps';
-import { remedyFor } from '@idunn/client/words';
+import { remedyFor, withoutLaunchIds } from '@idunn/client/words';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
@@ -12,9 +12,10 @@ const SHOWN_LINES = 30;
 /** A human-readable refusal: code and reason, the evidence, and what to do next (F5, F7, F11). */
 export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style, service = '_fleet'): string[] {
   const faults = faultsOf(refusal.detail);
+  const reason = style.isBrief ? withoutLaunchIds(refusal.reason) : refusal.reason;
   const cause = likelyCause(refusal);
   return [
-    `${style.bad(refusal.code)}: ${refusal.reason.split('\n').map(printable).join('\n')}`,
+    `${style.bad(refusal.code)}: ${reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(style.isBrief ? briefDetail(refusal) : refusal.detail, '  ', style)),
     ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${cause.split('\n').map(printable).join('\n  ')}`]),
@@ -29,7 +30,7 @@ function briefDetail({ detail, reason }: DeepReadonly<RefusalAnswer>): Detail {
   return {
     ...(targets && { services: targets.filter((name) => name !== OBSERVER) }),
     ...(probe && (probe.body || !reason.includes(probe.said)) && { healthCheck: probe }),
-    ...rest,
+    ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== null)),
   };
 }
 

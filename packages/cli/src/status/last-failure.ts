@@ -1,5 +1,5 @@
 import type { TargetStatus } from '@idunn/client';
-import { errorLineOf } from '@idunn/client/words';
+import { errorLineOf, withoutLaunchIds } from '@idunn/client/words';
 import { ago } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
@@ -11,7 +11,8 @@ const COLUMNS = 200;
 export function failureLines({ failed }: TargetStatus, nowMs: number, style: Style): string[] {
   if (failed === undefined) return [];
   const { transaction, at, refusal } = failed;
-  const [reason = ''] = refusal.reason.split(/\n|; its (?:first|last) lines:/);
+  const whole = style.isBrief ? withoutLaunchIds(refusal.reason) : refusal.reason;
+  const [reason = ''] = whole.split(/\n|; its (?:first|last) lines:/);
   const error = errorLineOf(refusal);
   return [
     `${style.bad('failed')}  the last deployment, ${ago(at, nowMs)}: ${fit(printable(reason), COLUMNS)}`,

@@ -1,5 +1,5 @@
 import type { OutcomeEvent, TargetStatus, WaitNoteAnswer } from '@idunn/schemas';
-import { abridged, duration, matchesAny, plural, SENTENCES } from '../format.ts';
+import { abridged, duration, matchesAny, plural, SENTENCES, withoutLaunchIds } from '../format.ts';
 
 /** Rounded to a tenth of a second, which is precise enough for a deployment. */
 export const seconds = (ms: number): string =>
@@ -43,7 +43,9 @@ const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
 export function ordinaryWait({ what, remedy }: WaitNoteAnswer): string | null {
   if (WAIT.pods.test(what)) return what.slice(what.indexOf(': ') + 2);
   const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
-  return known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${abridged(what)}` : null);
+  return (
+    known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${abridged(withoutLaunchIds(what))}` : null)
+  );
 }
 
 /** The API's `health` reports every wait as `waiting`, even the wait for a build. People are shown `deploying`. */

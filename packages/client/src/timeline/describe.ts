@@ -1,5 +1,5 @@
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
-import { abridged, bytes, errorLineOf, incidentTitle, plural, span } from '../format.ts';
+import { abridged, bytes, errorLineOf, incidentTitle, plural, span, withoutLaunchIds } from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
 import { replayIn, wentWell } from '../steps/step-text.ts';
 
@@ -91,7 +91,7 @@ export const nameOfActor = (actor: string): string =>
 
 /** Names people and shortens commits in a message of the daemon. An id stays only in a command, which needs it. */
 export const withoutIds = (message: string): string =>
-  message
+  withoutLaunchIds(message)
     .replaceAll(/ \(tx-[0-9a-f]{8,}\)/g, '')
     .replaceAll(/(?<=^|\s)(?<!idunn [a-z]+ )tx-[0-9a-f]{8,}(?![\w-])/g, (_, at) => `${at ? 'an' : 'An'} operation`)
     .replaceAll(/(?<=\b(?:by|of) )(?:user|login|person):[\w.-]+(?:\/page(?::[\w.-]+)?)?/g, nameOfActor)

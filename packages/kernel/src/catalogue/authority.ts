@@ -175,7 +175,7 @@ export const authorityErrors = entries({
   }),
   'job-failed': userRetryable({
     reason: 'The last run of a scheduled job failed.',
-    remedy: 'Read idunn logs SERVICE. This closes with the next run that succeeds; idunn job run starts ' + 'one now.',
+    remedy: 'Read idunn logs SERVICE. This closes with the next run that succeeds; idunn job run starts one now.',
   }),
   'job-unknown': userFinal({
     reason: 'The live release has no such job.',
