@@ -13,7 +13,7 @@ const SHOWN = [
   '1 of 2 replicas serve',
   'Needs api, which is not ready',
   'Its deployment waits for that of api',
-  'c0ffee12',
+  'c0ffee1',
 ];
 
 /** What the real fleet of the proof does not reach, made up from one of its services. */

@@ -95,11 +95,14 @@ test('I1: a second process of the same activation is found and ended, the tree w
   const text = await logged(bench.driver.logPath('game', handle.activation), /up \d+\n/);
   const child = Number(/up (\d+)/.exec(text)?.[1]);
   assert.deepEqual(await bench.driver.endOthers(handle), { ended: [], left: [] });
-  const second = spawn(bench.file('sleep'), ['1000'], {
+  const second = spawn(process.execPath, ['-e', 'console.log("up"); setInterval(() => {}, 1000)'], {
     env: { IDUNN_ACTIVATION: handle.activation },
-    stdio: 'ignore',
+    stdio: ['ignore', 'pipe', 'ignore'],
   });
+  t.after(() => second.kill('SIGKILL'));
   const gone = once(second, 'exit');
+  // `spawn` returns in the middle of the exec, while the kernel still shows an empty environment.
+  await once(second.stdout, 'data');
   const { ended, left } = await bench.driver.endOthers(handle);
   assert.deepEqual([ended.map(({ pid }) => pid), left], [[second.pid], []]);
   assert.deepEqual(await gone, [null, 'SIGKILL']);
