@@ -105,7 +105,7 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   const namesTheWait = /waited .* on the freeze .*Stocktaking/.test(await rowOf(page, 'orders').innerText());
   const title = await page.title();
   await shop.ask('ledger');
-  const cells = { URL: /^http:/, Commit: /^[0-9a-f]{7} \S/, Age: /^\d/, Requests: /^[1-9]/ };
+  const cells = { URL: /^http:/, Commit: /^[0-9a-f]{7} \S/, Changed: /^\d.* ago$/, Requests: /^[1-9]/ };
   for (const [label, hasText] of Object.entries(cells)) {
     const cell = rowOf(page, 'ledger').locator(`[data-label="${label}"]`, { hasText });
     await cell.waitFor({ timeout: 30_000 }).catch(() => complaints.push(`the fleet's table lacks ${label}`));

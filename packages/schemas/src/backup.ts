@@ -56,6 +56,8 @@ export const backups = z.object({
   target: z.string(),
   directory: z.string(),
   schedule: z.object({ cron: z.string(), timeZone: z.string(), keep: z.int(), nextAt: instant.nullable() }).nullable(),
+  /** Whether `[offsite]` covers the service. */
+  hasOffsite: z.exactOptional(z.boolean()),
   /** Newest first. */
   backups: z.array(backup),
   unreadable: z.array(z.object({ file: z.string(), because: z.string() })),

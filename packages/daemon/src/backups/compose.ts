@@ -118,6 +118,7 @@ export function composeBackups(
         target,
         directory: listed.value.directory,
         schedule: schedule === null ? null : { ...schedule, keep, nextAt },
+        hasOffsite: isCovered(fleet.last.fleet, target),
         backups: listed.value.backups.map((one) => {
           const isThere = uploader.holds(basename(one.file));
           const trial = tried.get(one.file);

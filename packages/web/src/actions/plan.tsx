@@ -3,13 +3,9 @@ import { traitsOf } from '@idunn/schemas/traits';
 import { useAnswer } from '../api.ts';
 import { Ago, Digest, Duration, durationText, Refusal } from '../components/index.ts';
 import { handoverOf, stateChanges } from './consequences.ts';
+import { Difference } from './difference.tsx';
 
 const STATE_CHANGES = 'The old version stops before the migration. Nothing answers until the new one is healthy.';
-
-const Value = ({ text }: { readonly text: string | null }) => {
-  if (text === null) return <span className="muted">not set</span>;
-  return /^(?:sha256:)?[0-9a-f]{40,64}$/.test(text) ? <Digest value={text} /> : <code>{text}</code>;
-};
 
 interface PlanProps {
   readonly plan: AnyPlanAnswer;
@@ -36,7 +32,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         <dt>Build</dt>
         <dd>
           {isRollback
-            ? 'None: the release is already built.'
+            ? 'None: this version is already built.'
             : steps.map(({ id }) => id).join(', ') || 'Nothing needs building.'}
         </dd>
         {providers.length > 0 && <dt>First</dt>}
@@ -54,7 +50,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         </dd>
         {service?.state && <dt>Data</dt>}
         {service?.state && changes.length === 0 && (
-          <dd>{refusal ? 'As it is now, it makes Idunn refuse this deployment.' : 'Idunn runs no migration.'}</dd>
+          <dd>{refusal ? 'The present data makes Idunn refuse this.' : 'It stays as it is. No migration runs.'}</dd>
         )}
         {changes.map(({ text, isIrreversible }) => (
           <dd key={text}>
@@ -67,11 +63,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
       {changes.some(({ isIrreversible }) => isIrreversible) && (
         <p className="notice bad">If an irreversible migration fails, nothing serves until an operator steps in.</p>
       )}
-      {difference === undefined ? (
-        <p className="muted">No release has served yet, so there is nothing to compare.</p>
-      ) : (
-        <Difference difference={difference} />
-      )}
+      {difference && <Difference difference={difference} isRollback={isRollback} />}
     </>
   );
 }
@@ -81,44 +73,6 @@ function stagesOf({ shareOf, stages, pass }: NonNullable<PlannedPolicy['rollout'
   if (shareOf === 'none') return 'The new version gets no share, and waits for an operator.';
   const shares = stages.map(({ share, windowMs }) => `${share} % for ${durationText(windowMs)}`).join(', ');
   return `${shares}. ${pass === null || shareOf === 'connections' ? 'An operator' : 'Evidence'} moves it on.`;
-}
-
-function Difference({ difference }: { readonly difference: NonNullable<AnyPlanAnswer['difference']> }) {
-  const { changes, changedSecrets, down } = difference;
-  const now = down ? 'Served last' : 'Now';
-  if (changes.length + changedSecrets.length === 0) {
-    return <p className="notice">No difference from the release that {down ? 'served last' : 'is live'}.</p>;
-  }
-  return (
-    <table className="changes">
-      <thead>
-        <tr>
-          {['What changes', now, 'Then'].map((head) => (
-            <th key={head}>{head}</th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>
-        {changes.map(({ setting, before, after }) => (
-          <tr key={setting}>
-            <td>{setting}</td>
-            <td>
-              <Value text={before} />
-            </td>
-            <td>
-              <Value text={after} />
-            </td>
-          </tr>
-        ))}
-        {changedSecrets.map((name) => (
-          <tr key={name}>
-            <td>secret.{name}</td>
-            <td colSpan={2}>has a new value</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
-  );
 }
 
 /** A plan does not predict the write gap, so this shows that of the last handover without a migration. */

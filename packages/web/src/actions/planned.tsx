@@ -1,11 +1,13 @@
 import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
+import { commitText } from '@idunn/client/timeline';
 import { isInStages } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { post, useAnswer } from '../api.ts';
 import { Command } from '../components/form.tsx';
-import { Refusal } from '../components/index.ts';
+import { dateTimeText, Refusal } from '../components/index.ts';
 import { useTarget } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
+import { useTimeline } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
@@ -116,6 +118,9 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   );
 }
 
+const ROLES = { admitted: 'live now', down: 'served last', previous: 'previous', earlier: '' } as const;
+const LINES_SEARCHED = 30;
+
 export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const { target } = action;
   const may = mayOperate(useSession(), target);
@@ -124,15 +129,20 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const [mustChoose] = useState(running === 'deploy' || running === 'rollback');
   const listed = useAnswer<Releases>(`/v1/targets/${target}/releases`);
   const releases = listed?.ok ? listed.value.releases : [];
+  const { entries } = useTimeline(target, '', LINES_SEARCHED);
+  const labelOf = ({ commit, image, role, admittedAt, reason }: Releases['releases'][number]): string => {
+    const code = image ?? commitText(entries?.find((one) => one.commit === commit) ?? { commit });
+    return [code, ROLES[role], dateTimeText(admittedAt), reason].filter(Boolean).join(' · ');
+  };
   const [chosen, choose] = useState(action.to);
   const to = chosen ?? (mustChoose ? undefined : releases.find(({ role }) => role === 'previous')?.release);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan/rollback', may && to !== undefined && { target, to });
   const refused = [listed, planned].find((answer) => answer?.ok === false);
   const none =
     releases.length > 1
-      ? `${target} has moved, so choose the release.`
-      : `${target} has no earlier release on its machine.`;
-  const why = mustChoose ? 'A deployment is under way, so choose the release.' : none;
+      ? `${target} has moved, so choose the version.`
+      : `${target} has no earlier version on its machine.`;
+  const why = mustChoose ? 'A deployment is under way, so choose the version.' : none;
   return (
     <Dialog
       action={action}
@@ -140,12 +150,12 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
       onClose={onClose}
     >
       <label className="field">
-        Release
+        Version
         <select value={to ?? ''} onChange={(event) => choose(event.target.value)}>
           {to === undefined && <option value="">Choose one</option>}
-          {releases.map(({ release, commit, role, admittedAt, reason }) => (
-            <option key={release} value={release}>
-              {[commit.slice(0, 8), role, new Date(admittedAt).toLocaleString(), reason].filter(Boolean).join(' · ')}
+          {releases.map((one) => (
+            <option key={one.release} value={one.release}>
+              {labelOf(one)}
             </option>
           ))}
         </select>

@@ -138,6 +138,9 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await idunn('freeze', 'engage', 'shop', '--reason', 'Stocktaking');
   await entryOf('Add coupons').getByRole('button', { name: 'Deployed' }).click();
   await page.getByRole('button', { name: 'Go back to this code', exact: true }).click();
+  await dialog.getByText('The variables go back too').waitFor();
+  const reverted = await dialog.getByRole('row', { name: /CURRENCY/ }).innerText();
+  await look('rollback', tab);
   await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
   await entryOf('Rolling back')
     .getByText(/^Waiting for.*freeze/)
@@ -165,6 +168,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
       says: `an entry says what was checked: ${checked}`,
     },
     { holds: afterCode === 'version 2, orders 2', says: `going back to code keeps the data: ${afterCode}` },
+    { holds: /^CURRENCY\s+EUR\s+not set$/.test(reverted), says: 'a rollback names the variables that go back' },
     { holds: afterData === 'version 1, orders 1', says: `going back to code and data returns both: ${afterData}` },
     { holds: wentLive === deployedAt, says: 'a change of settings keeps the time at which the commit went live' },
     { holds: planted === 0, says: 'subjects, reasons and errors stay text' },

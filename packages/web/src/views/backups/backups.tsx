@@ -6,14 +6,14 @@ import { post } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
 import { Section } from '../../components/form.tsx';
-import { Ago, Refusal } from '../../components/index.ts';
+import { Ago, dateTimeText, Refusal } from '../../components/index.ts';
 import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { scheduleText } from '../jobs/schedule.ts';
 import type { TabProps } from '../service/bits.tsx';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
 import { idOf } from './restore.ts';
-import { backupTask, RestoreDialog, timeText } from './restore-dialog.tsx';
+import { backupTask, RestoreDialog } from './restore-dialog.tsx';
 
 const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   manual: 'On request',
@@ -88,7 +88,7 @@ export default function Backups(props: TabProps) {
             A backup holds the databases and files of {target}, and is taken while it runs.
           </Empty>
         )}
-        {newest && !own.some(({ offsite }) => offsite !== undefined) && (
+        {newest && !listed.value.hasOffsite && (
           <p className="muted">
             To keep encrypted copies off this server, run <code>idunn offsite init</code>.
           </p>
@@ -98,12 +98,12 @@ export default function Backups(props: TabProps) {
         <Table head={['When', 'Why', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}>
           {own.map((one) => (
             <tr key={one.file}>
-              <th scope="row">{timeText(one.takenAt)}</th>
+              <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
               </td>
               <td>{bytes(one.bytes)}</td>
-              <td data-label="Off-site copy:">{offsiteText(one)}</td>
+              <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>
               <td className="wide" data-label="Restore test:">
                 <Trial trial={one.trial} />
               </td>

@@ -14,7 +14,7 @@ export const TRIALS = {
 } as const;
 
 export function Trial({ trial }: { readonly trial: BackupAnswer['trial'] }) {
-  if (trial === undefined) return <span className="muted">none on record</span>;
+  if (trial === undefined) return <span className="muted">not tested</span>;
   const [tone, text] = TRIALS[trial.outcome];
   return (
     <>
@@ -23,8 +23,8 @@ export function Trial({ trial }: { readonly trial: BackupAnswer['trial'] }) {
   );
 }
 
-export const offsiteText = ({ offsite }: BackupAnswer): string =>
-  offsite === undefined ? 'none known' : offsite ? 'yes' : 'no';
+export const offsiteText = ({ offsite }: BackupAnswer, { hasOffsite }: Backups): string =>
+  offsite === undefined ? (hasOffsite ? 'not checked yet' : 'not set up') : offsite ? 'yes' : 'no';
 
 /** `own` leaves out the backups of another fleet that shares the directory. */
 export function useBackups({ status, version }: TabProps, refreshKey?: string) {
@@ -51,7 +51,7 @@ function BackupFacts(props: TabProps) {
   const nextAt = listed.ok && listed.value.schedule?.nextAt;
   const facts = {
     Taken: newest ? <Ago at={newest.takenAt} /> : <Tag tone="warn">never</Tag>,
-    'Off-site copy': newest && offsiteText(newest),
+    'Off-site copy': newest && listed.ok && offsiteText(newest, listed.value),
     'Restore test': (
       <>
         <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of another backup)'}

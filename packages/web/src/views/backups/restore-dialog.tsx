@@ -2,14 +2,11 @@ import { short } from '@idunn/client/words';
 import { useRef, useState } from 'react';
 import { startTask } from '../../actions/task.tsx';
 import { FormDialog } from '../../components/form.tsx';
-import { Ago } from '../../components/index.ts';
+import { Ago, dateTimeText } from '../../components/index.ts';
 import { checkRestore, type Restore, restore } from './restore.ts';
 
 /** Names the task of a service's backups. `useTask` with this key gives a restore's progress and outcome. */
 export const backupTask = (target: string): string => `backups ${target}`;
-
-export const timeText = (at: string): string =>
-  new Date(at).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 
 /** Restores one of the service's listed backups. `withCode` is the first choice, which the person can change. */
 export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClose: () => void }) {
@@ -32,7 +29,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
     >
       <p className="notice bad" ref={shown}>
         <span>
-          {target} loses everything that it has stored since {timeText(takenAt)} (<Ago at={takenAt} />
+          {target} loses everything that it has stored since {dateTimeText(takenAt)} (<Ago at={takenAt} />
           ). {admitted && 'It stops while the data is replaced.'}
         </span>
       </p>

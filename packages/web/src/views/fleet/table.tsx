@@ -17,7 +17,7 @@ const COLUMNS = {
   Health: undefined,
   URL: undefined,
   Commit: undefined,
-  Age: 'Time since the last deployment or change of settings',
+  Changed: 'The last deployment or change of settings',
   Requests: 'Counted on this machine, since its router started',
 };
 
@@ -110,7 +110,7 @@ const Rows = memo(function Rows(props: {
             </span>
           )}
         </Cell>
-        <Cell label="Age">{since && <Ago at={since} bare />}</Cell>
+        <Cell label="Changed">{since && <Ago at={since} />}</Cell>
         <Cell label="Requests">{props.traffic}</Cell>
       </tr>
       {notes.length > 0 && (

@@ -4,8 +4,9 @@ import { useState } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useTask } from '../../actions/task.tsx';
 import { useAnswer } from '../../api.ts';
+import { dateTimeText } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
-import { backupTask, RestoreDialog, timeText } from '../backups/restore-dialog.tsx';
+import { backupTask, RestoreDialog } from '../backups/restore-dialog.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { Deployment } from './deployment.tsx';
 import { Release } from './release.tsx';
@@ -90,7 +91,7 @@ function BackToData({ entry, status, version }: EntryProps) {
           Go back to this code and data
         </button>
       )}
-      <span className="muted">The backup has the data of {timeText(backup.takenAt)}.</span>
+      <span className="muted">The backup has the data of {dateTimeText(backup.takenAt)}.</span>
       {chosen && <RestoreDialog status={status} backup={chosen} withCode onClose={() => choose(undefined)} />}
     </div>
   );
