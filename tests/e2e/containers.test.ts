@@ -140,7 +140,7 @@ releases = 2
   await t.test('a build that cannot start fails its rehearsal', async () => {
     const serving = await containers();
     const [image = ''] = (await podman('images', '-q')).split('\n');
-    await podman('create', `--label=idunn.runtime=${fleet.runtime}`, image);
+    await podman('create', `--label=idunn.runtime=${fleet.runtime}`, image, 'never-started');
     const refusal = refusalOf(await deploy(recipe(ARCHIVE), 'broken'));
     assert.deepEqual(await containers(), serving, 'what a dead daemon had made and not started is gone too');
     assert.equal(refusal.code, 'rehearsal-failed');

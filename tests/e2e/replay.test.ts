@@ -82,7 +82,12 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
   const { out } = await fleet.idunn('up', 'shop', '--json');
   const { reason, detail } = refusalOf(JSON.parse(out.trim().split('\n').at(-1) ?? '') as Outcome);
   assert.match(reason, /: GET \/reset\/\*\*\* answered 500\.$/);
-  assert.deepEqual(detail, { page: '/reset/***', status: 500, lastLines: ['/reset/*** no such column: name'] });
+  assert.deepEqual(detail, {
+    page: '/reset/***',
+    status: 500,
+    lastLines: ['/reset/*** no such column: name'],
+    requests: { tried: 3, failed: 1 },
+  });
   assert.deepEqual([mails, existsSync(join(outside, 'written'))], [0, false]);
 
   const binding = join(fleet.directory, 'bindings/shop.toml');
