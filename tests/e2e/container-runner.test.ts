@@ -20,7 +20,9 @@ test('steps in containers', { skip: NO_PODMAN }, async (t) => {
   const podman = await startPodman(t);
   const list = async (...words: string[]): Promise<string[]> =>
     (await podman.podman('ps', '--quiet', ...words)).match(/\w+/g) ?? [];
-  const [containers, running] = [() => list('--all'), () => list('--filter=status=running')];
+  const containers = () => list('--all');
+  // Before a build, the daemon also runs a container to probe the engine.
+  const runningSteps = () => list('--filter=status=running', '--filter=label=idunn.step');
   const { work, image, run } = await containerSteps(t, podman);
 
   await t.test('the probe for AppArmor passes in a real container, and leaves none', async (its) => {
@@ -34,6 +36,16 @@ test('steps in containers', { skip: NO_PODMAN }, async (t) => {
     its.mock.method(ContainerEngine.prototype, 'security', async () => ({ ok: true, value: reported }));
     assert.match(JSON.stringify(await tryContainers(podman.socket)), /"usable".*apparmor=unconfined"/);
     assert.deepEqual(await containers(), []);
+  });
+
+  await t.test('I6: the probe removes the one that a dead daemon left, and not that of another fleet', async () => {
+    const leave = async (owner: string): Promise<string> =>
+      (await podman.podman('create', `--label=idunn.probe=${owner}`, image, 'never-started')).slice(0, 12);
+    await leave('/ours');
+    const foreign = await leave('/theirs');
+    assert.equal((await tryContainers(podman.socket, '/ours')).kind, 'usable');
+    assert.deepEqual(await containers(), [foreign]);
+    await podman.podman('rm', foreign);
   });
 
   await t.test('a step has what is admitted: its words, inputs, mounts, one place outside', async () => {
@@ -96,13 +108,13 @@ argv = ["bash", "-c", "until [ -e /gate/open ]; do sleep 0.05; done; : > made"]
     const pid = await fleet.daemon();
     const first = fleet.idunn('up', 'ghostlight');
     const refused = first.then(({ out, err }) => Promise.reject(new Error(out + err)));
-    const [left = ''] = await Promise.race([until(running, (ids) => ids.length === 1), refused]);
+    const [left = ''] = await Promise.race([until(runningSteps, (ids) => ids.length === 1), refused]);
     process.kill(pid, 'SIGKILL');
     await until(
       () => existsSync(`/proc/${pid}`),
       (lives) => !lives,
     );
-    assert.deepEqual(await running(), [left]);
+    assert.deepEqual(await runningSteps(), [left]);
     await fleet.daemon();
     await until(containers, (ids) => !ids.includes(left));
     await writeFile(join(gate, 'open'), '');

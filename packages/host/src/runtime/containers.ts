@@ -43,7 +43,7 @@ export function createContainers(options: HostOptions): Containers {
       timers,
       warn,
     });
-    return { socket, images, manager, trial: () => driver.tryContainers(socket()) };
+    return { socket, images, manager, trial: () => driver.tryContainers(socket(), directories.runtime) };
   }
   let loading: ReturnType<typeof load> | undefined;
   const loaded = () => (loading ??= load());

@@ -13,6 +13,8 @@ const UNCONFINED = 'AppArmor is on, but does not confine Idunn’s containers: t
 const LOG = 'Try podman run or docker run yourself, and read the engine’s log: journalctl -u podman -u docker.';
 
 const PROBE_LIMIT_MS = 30_000;
+const LABELS = { owner: 'idunn.probe', process: 'idunn.prober' } as const;
+const THIS_PROCESS = randomUUID();
 /** What a container was denied, by the probe's exit code. */
 const DENIED: Readonly<Record<number, string>> = { 70: 'open a socket', 71: 'signal its own child' };
 /** Its arguments start another Node. */
@@ -23,8 +25,11 @@ const PROBE = `require('net').createServer().on('error', () => process.exit(70))
   child.on('exit', () => process.exit(child.signalCode === 'SIGTERM' ? 0 : 1));
 })`;
 
-/** Starts a container: an engine that answers may still lack a runtime or control groups, or be denied by AppArmor. */
-export async function tryContainers(socket: string): Promise<DriverTrial> {
+/**
+ * Starts a container: an engine that answers may still lack a runtime or control groups, or be denied by AppArmor.
+ * `owner` tells this fleet's test containers from those of others on the same engine.
+ */
+export async function tryContainers(socket: string, owner = ''): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();
   if (!described.ok) return failed(described.refusal);
@@ -34,7 +39,8 @@ export async function tryContainers(socket: string): Promise<DriverTrial> {
     ...(security.value.hasSelinux ? [UNLABELLED] : []),
     ...(stacksApparmor(security.value) ? [UNCONFINED] : []),
   ];
-  const exit = await runProbe(engine);
+  await removeLeftovers(engine, owner);
+  const exit = await runProbe(engine, owner);
   const denied = exit.ok ? DENIED[exit.value] : undefined;
   if (denied !== undefined && security.value.hasApparmor) {
     const remedy = 'journalctl -k --grep DENIED names the AppArmor profile. Allow it there, or use another engine.';
@@ -47,8 +53,16 @@ export async function tryContainers(socket: string): Promise<DriverTrial> {
   return { kind: 'usable', version: described.value, proves: PROVES, ...limit };
 }
 
+/** A daemon that dies during the probe leaves its container behind (I6). */
+async function removeLeftovers(engine: ContainerEngine, owner: string): Promise<void> {
+  const listed = await engine.list({ [LABELS.owner]: owner });
+  for (const { Id, Labels } of listed.ok ? listed.value : []) {
+    if (Labels[LABELS.owner] === owner && Labels[LABELS.process] !== THIS_PROCESS) await engine.remove(Id);
+  }
+}
+
 /** Returns the exit code of a container that is confined as a service's is. */
-async function runProbe(engine: ContainerEngine): Promise<Outcome<number>> {
+async function runProbe(engine: ContainerEngine, owner: string): Promise<Outcome<number>> {
   const image = await emptyImage(engine);
   if (!image.ok) return image;
   const [name, { words, mounts }] = [`idunn-probe-${randomUUID()}`, ownNode()];
@@ -58,7 +72,7 @@ async function runProbe(engine: ContainerEngine): Promise<Outcome<number>> {
     Env: [],
     // The only user that every engine maps. It has no capabilities.
     User: '0:0',
-    Labels: {},
+    Labels: { [LABELS.owner]: owner, [LABELS.process]: THIS_PROCESS },
     Healthcheck: { Test: ['NONE'] },
     HostConfig: confined({ network: 'none', mounts, devices: [], limits: {} }),
   });
