@@ -133,6 +133,7 @@ export {
   LONGEST_HOLD_MS,
   longestHoldMs,
   type MovableRoute,
+  replayStartMs,
   withMoveHold,
   withRehearsalTime,
 } from './plan/waits.ts';

@@ -1,5 +1,6 @@
 import type { FleetPorts, MachinePorts, ReplayPort } from '@idunn/authority';
 import type { Host } from '@idunn/host';
+import { explicitWaits } from '@idunn/release';
 import { withBackupSettings } from '../backups/engine-ports.ts';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
@@ -19,8 +20,9 @@ export function machinePorts(
   const replayOn =
     (host: Host): ReplayPort =>
     async (builds, ...rest) => {
-      const settings = fleet.last.fleet.bindings.get(builds.candidate.plan.target)?.binding.rehearsal;
-      const deps = { ...routeParts(context, drivers), host, settings, clock: machine.clock };
+      const bound = fleet.last.fleet.bindings.get(builds.candidate.plan.target);
+      const [settings, explicit] = [bound?.binding.rehearsal, bound === undefined ? [] : explicitWaits(bound)];
+      const deps = { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock };
       return (await import('../replay/replay.ts')).replay(deps, builds, ...rest);
     };
   // A spread would fix the optional ports, which change when the agent reconnects.

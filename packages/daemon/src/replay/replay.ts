@@ -1,7 +1,7 @@
 import type { MachinePorts, ReplayedBuild, ReplayOrders, ReplayPort } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
 import { type Clock, ok, type Refusal } from '@idunn/kernel';
-import type { Binding, Plan } from '@idunn/release';
+import { type Binding, type Plan, replayStartMs } from '@idunn/release';
 import type { RouteParts } from '../api/deps.ts';
 import { chooseSample, type SampledRequest } from './sample.ts';
 import { isSuspect, judgeReplay, notTried } from './verdict.ts';
@@ -17,6 +17,8 @@ export interface ReplayDeps extends Pick<RouteParts, 'accessLog'> {
   readonly host: Pick<MachinePorts, 'migration'>;
   /** They are no part of the plan, so a change applies without a new build. */
   readonly settings: Binding['rehearsal'] | undefined;
+  /** See `explicitWaits`. */
+  readonly explicit: readonly string[];
   readonly clock: Clock;
 }
 
@@ -50,7 +52,7 @@ async function compare(
 
   const ask = (build: ReplayedBuild, visits: readonly SampledRequest[], repeated: ReplayOrders['repeated']) => {
     const { plan } = build;
-    const timeoutMs = Math.max(limits.timeout_ms, plan.deadlines.readyMs);
+    const timeoutMs = replayStartMs(plan, limits.timeout_ms, deps.explicit);
     const rehearsal = { timeoutMs, copyLimitBytes: limits.copy_limit_bytes };
     const orders = { requests: visits.map((visit) => requestOf(visit, plan)), repeated };
     return onCopy({ ...build, from: build.from ?? plan.state?.schema ?? '', rehearsal, orders }, signal);

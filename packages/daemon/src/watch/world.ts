@@ -1,5 +1,6 @@
 import { keyOf, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
 import { messageOf, ok, risingId } from '@idunn/kernel';
+import { explicitWaits } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import { readTargets } from '../api/status.ts';
@@ -39,10 +40,11 @@ export function worldOf(
         return plan && { plan, release: one.release, migrations: [] };
       }),
     );
-    const rehearsal = fleet.last.fleet.bindings.get(target)?.binding.rehearsal;
-    if (!live || !candidate || !rehearsal) return { kind: 'not-tried', because: 'it is no longer kept' };
+    const bound = fleet.last.fleet.bindings.get(target);
+    if (!live || !candidate || !bound) return { kind: 'not-tried', because: 'it is no longer kept' };
+    const [{ rehearsal }, explicit] = [bound.binding, explicitWaits(bound)];
     const settings = { ...rehearsal, replay: rehearsal.replay === 'off' ? 'off' : 'stop' } as const;
-    const deps = { ...api.routes, host: hosts.on(live.plan.machine), settings, clock: machine.clock };
+    const deps = { ...api.routes, host: hosts.on(live.plan.machine), settings, explicit, clock: machine.clock };
     const done = await replay(deps, { candidate, live }, signal, () => undefined);
     if (!done.ok) return { kind: 'failed', because: done.refusal.reason.replace(/^.*?: |\.$/g, '') };
     const { tried, note, warnings } = done.value;

@@ -9,6 +9,7 @@ import {
   LONG_HOLD_MS,
   LONGEST_HOLD_MS,
   longestHoldMs,
+  replayStartMs,
   withRehearsalTime,
 } from './waits.ts';
 
@@ -34,6 +35,16 @@ test('a rehearsal gets as long as the real start, unless the binding sets its ti
   };
   assert.deepEqual([timeOf(30_000), timeOf(5_000)], [examplePlan().deadlines.readyMs, 5_000]);
   assert.equal(timeOf(30_000, ['rehearsal.timeout_ms=30000']), 30_000);
+});
+
+test('a replay waits for a start as long as the deployment would, unless the binding sets timeout_ms', () => {
+  const example = examplePlan();
+  const stateful = { ...example, deadlines: { ...example.deadlines, warmingMs: 3_000, readyMs: 90_000 } };
+  const plans = [stateful, { ...stateful, state: null }];
+  const timesOf = (ms: number, ...explicit: string[]) => plans.map((plan) => replayStartMs(plan, ms, explicit));
+  assert.deepEqual(timesOf(30_000), [90_000, 3_000]);
+  assert.deepEqual(timesOf(5_000), [5_000, 5_000]);
+  assert.deepEqual(timesOf(30_000, 'rehearsal.timeout_ms=30000'), [30_000, 30_000]);
 });
 
 test('a pause that nobody measured may last as long as the deadlines of the stop and the start', () => {

@@ -85,3 +85,13 @@ export function withRehearsalTime(plan: Plan, explicit: readonly string[] = []):
   if (rehearsal === null || !isLeftOut('rehearsal.timeout_ms', rehearsal.timeoutMs, explicit)) return plan;
   return { ...plan, rehearsal: { ...rehearsal, timeoutMs: Math.max(rehearsal.timeoutMs, deadlines.readyMs) } };
 }
+
+/**
+ * How long a replay waits for the app to become healthy on its copy. By default that is as long as the real start may
+ * take: a longer wait would only delay the refusal of a broken version. `timeoutMs` is the binding's
+ * `rehearsal.timeout_ms`, which the plan of an app without stores lacks.
+ */
+export function replayStartMs({ state, deadlines }: Plan, timeoutMs: number, explicit: readonly string[]): number {
+  if (!isLeftOut('rehearsal.timeout_ms', timeoutMs, explicit)) return timeoutMs;
+  return state === null ? deadlines.warmingMs : Math.max(timeoutMs, deadlines.readyMs);
+}
