@@ -158,6 +158,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Creates the signing key that the target's next deployment will use. */
     rotateKey: (target: string, reason?: string) => ask('rotateKey', { body: { target, reason } }),
     postgres: call('checkPostgres'),
+    addServer: call('addServer'),
     domains: call('listDomains'),
     changeDomains: call('changeDomains'),
     setPassword: call('setPassword'),

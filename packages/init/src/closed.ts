@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { digestBytes } from '@idunn/kernel';
 
 const OTHERS_PASS = 0o001;
 
@@ -10,3 +11,7 @@ export async function closedDirectory(path: string): Promise<string | null> {
   const status = await stat(path).catch(() => null);
   return status?.isDirectory() === true && (status.mode & OTHERS_PASS) === 0 ? path : null;
 }
+
+/** Services of a root daemon run as other users, who cannot reach a fleet below /root. Their files go here then. */
+export const openDirectoryOf = async (fleet: string, isRoot: boolean): Promise<string | null> =>
+  isRoot && (await closedDirectory(fleet)) ? `/var/lib/idunn-${digestBytes(fleet).slice(-64, -56)}` : null;

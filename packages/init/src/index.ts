@@ -1,6 +1,6 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
 export { uniqueUser, useradd } from './accounts.ts';
-export { closedDirectory } from './closed.ts';
+export { closedDirectory, openDirectoryOf } from './closed.ts';
 export { type ComposeRequest } from './compose/files.ts';
 export { proposeWithParts } from './compose/translate.ts';
 export { newDeployKey } from './deploy-key.ts';
@@ -34,7 +34,7 @@ export { readSources } from './read-sources.ts';
 export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
 export { isUnusedServer, whyNotInstalled } from './servers/read-machine.ts';
 export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
-export { declaredServers } from './servers/variables.ts';
+export { declaredServers, serverVariables } from './servers/variables.ts';
 export { firstPortOf, serverBinding } from './servers/write.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';

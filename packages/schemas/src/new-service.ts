@@ -83,6 +83,16 @@ export type ServiceDraft = z.infer<typeof serviceDraft>;
 export const addServerRequest = wantedServer.extend({
   ...reasonShape,
   version: z.exactOptional(z.string().regex(/^\d{1,4}(?:\.\d{1,4}){0,2}$/, 'a version such as 17 or 8.4')),
+  /** Only for the operator, who creates the server's user and deploys it after `prepare`, then sends `link` or `undo`. */
+  operator: z.exactOptional(
+    z.strictObject({
+      step: z.enum(['prepare', 'link', 'undo']),
+      replace: z.boolean(),
+      port: z.exactOptional(z.int().min(1).max(65_535)),
+      /** In place of the committed recipe. `found`: the variables that its sources read, for a link named as the kind. */
+      tree: z.strictObject({ recipe: z.string(), found: z.record(z.string(), z.string()) }).nullable(),
+    }),
+  ),
 });
 export type AddServerRequest = z.infer<typeof addServerRequest>;
 
@@ -95,6 +105,14 @@ export const serverAdded = z.object({
   notes: z.array(z.string()),
   /** What the repository must have before the app can be deployed again. */
   recipe: file.nullable(),
+  /** The services whose bindings change. */
+  changed: z.array(z.string()),
+  /** The server has never run. */
+  isNew: z.boolean(),
+  /** The app has served, and now gets an empty database. */
+  startsEmpty: z.boolean(),
+  /** For another major version: the old files, and the services that had a database in them. */
+  moved: z.object({ from: z.string(), owners: z.array(z.string()) }).nullable(),
 });
 export type ServerAdded = z.infer<typeof serverAdded>;
 

@@ -48,7 +48,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
   serve('startEmpty', { knows }, async ({ params, body, by }) =>
     (await servers()).startEmpty(parts, { ...body, ...params, ...(await by()) }),
   );
-  serve('addServer', { knows }, async ({ params, body, by }) => {
+  serve('addServer', { knows, bodyLimit: 524_288 }, async ({ params, body, by }) => {
     const [{ addServer }, request] = [
       await import('../servers/add.ts'),
       { ...body, app: params.target, by: await by() },

@@ -1,5 +1,5 @@
-// Carries out what `idunn add` decides, for a caller without a terminal or a work tree. It never replaces a server.
-import { readdir } from 'node:fs/promises';
+// Adds a server, for `idunn add` and for the page. Each step plans from the files, so a new daemon can take the next.
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest } from '@idunn/client';
@@ -10,6 +10,8 @@ import {
   firstPortOf,
   freePort,
   isUnusedServer,
+  openDirectoryOf,
+  serverBinding,
   stateRootOf,
   uniqueUser,
   whyNotInstalled,
@@ -23,7 +25,6 @@ import {
   refusal,
   refused,
   risingId,
-  SERVERS,
   type Turns,
 } from '@idunn/kernel';
 import { FALLBACK_RECIPE, isFromGit, rewriteBinding, sourceRequest } from '@idunn/release';
@@ -31,6 +32,7 @@ import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
 import { grantBinding, makeStateDirectories, recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
+import { whyNotMoved } from './move.ts';
 
 const FETCH_MS = 60_000;
 
@@ -39,89 +41,159 @@ export type ServerAdditions = Map<string, 'adding' | Refusal>;
 
 type Deps = DraftDeps & Readonly<{ parts: ApiParts; additions: ServerAdditions; turns: Turns }>;
 type ServerRequest = AddServerRequest & Readonly<{ app: string; by: Requester }>;
+type Step = 'prepare' | 'link' | 'undo';
+type Plan = Extract<Awaited<ReturnType<typeof planServer>>, { ok: true }>['value'];
 
-const notWritten = (error: unknown): Outcome<never> =>
-  refused(refusal('init-not-written', messageOf(error), { remedy: 'Correct that on the machine, and add it again.' }));
+/** A server's binding before its start. It is not put back once `unlessFilesIn` has the files of the new version. */
+type Undo = Readonly<{ text: string; unlessFilesIn: string | null }>;
 
-/** Answers once the server has a binding, because its download may take minutes. The app changes only once it runs. */
-export async function addServer(deps: Deps, given: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
-  const { context, additions, turns } = deps;
-  // A version that could not start must not stay for the next attempt.
-  const version = typeof additions.get(`${given.app}-${given.kind}`) === 'object' && SERVERS[given.kind].version;
-  const request = { ...(version && { version }), ...given };
-  const planned = await planServer(deps, request).catch(notWritten);
-  if (!planned.ok) return planned;
-  const {
-    target,
-    grant,
-    files: { variables, notes },
-    recipe,
-  } = planned.value;
-  if (additions.get(target) !== 'adding') {
-    const granted =
-      grant && (await grantBinding(context, grant, { digest: digestBytes(grant.binding.text) }, request.by));
-    if (granted?.ok === false) return granted;
-    additions.set(target, 'adding');
-    void startServer(deps, target, request.by)
-      .then((started) => (started.ok ? turns.take('drafts', () => linkApp(deps, request)) : started))
-      .catch(notWritten)
-      .then((linked) => (linked.ok ? additions.delete(target) : additions.set(target, linked.refusal)));
-  }
-  return ok({ schema: 'idunn.server-added/v1', server: target, variables, notes, recipe });
+const fileOf = ({ context }: Deps, name: string): string => join(context.fleet.directory, 'bindings', name);
+
+function notWritten(error: unknown): Outcome<never> {
+  const remedy = 'Correct that, and add the server again. Idunn edits only tables that have a [header].';
+  return refused(refusal('init-not-written', messageOf(error), { remedy }));
 }
 
-async function planServer({ context, drivers, parts }: Deps, request: ServerRequest) {
-  const [{ app, kind, version }, { directory }] = [request, context.fleet];
+/**
+ * Takes one step for the operator. For the page it takes all, and answers once the server has a binding, because its
+ * download may take minutes. The app changes only once the server runs.
+ */
+export async function addServer(deps: Deps, request: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
+  const { additions, turns } = deps;
+  const taken = await takeStep(deps, request, request.operator?.step ?? 'prepare').catch(notWritten);
+  if (!taken.ok) return taken;
+  const target = taken.value.server;
+  if (additions.get(target) === 'adding') return taken;
+  additions.delete(target);
+  if (request.operator) return taken;
+  additions.set(target, 'adding');
+  void startServer(deps, target, request.by)
+    .then(async (started) => {
+      const ended = await turns.take('drafts', () => takeStep(deps, request, started.ok ? 'link' : 'undo'));
+      return started.ok ? ended : started;
+    })
+    .catch(notWritten)
+    .then((linked) => (linked.ok ? additions.delete(target) : additions.set(target, linked.refusal)));
+  return taken;
+}
+
+async function takeStep(deps: Deps, request: ServerRequest, step: Step) {
+  const planned = await planServer(deps, request, step);
+  if (!planned.ok) return planned;
+  const done = await { prepare, link, undo }[step](deps, request, planned.value);
+  return done.ok ? ok(planned.value.answer) : done;
+}
+
+/** After `prepare`, the server's binding is the one that was asked for, and nothing about it is judged again. */
+async function planServer({ context, drivers, parts }: Deps, request: ServerRequest, step: Step) {
+  const [{ app, kind, version, operator }, { directory }] = [request, context.fleet];
   await context.fleet.read();
   const { bindings } = context.fleet.last.fleet;
   const bound = bindings.get(app);
   if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${app}.`));
-  const { source, state } = bound.binding;
+  const { source } = bound.binding;
   const head = sourceRequest(bound.binding, source.selection, source.commit ?? null);
-  const commit = isFromGit(source) ? await drivers.source.resolve(head, AbortSignal.timeout(FETCH_MS)) : null;
+  const fetches = !operator && step !== 'undo' && isFromGit(source);
+  const commit = fetches ? await drivers.source.resolve(head, AbortSignal.timeout(FETCH_MS)) : null;
   if (commit?.ok === false) return commit;
   const isCommitted = commit !== null && commit.value.facts.recipePath !== FALLBACK_RECIPE;
+  const targets = await parts.engine.targets();
   const order: AdditionOrder = {
     ...request,
     bindings: new Map([...bindings].map(([name, { document }]) => [name, document.text])),
     tree: isCommitted ? { recipe: Buffer.from(commit.value.recipe, 'base64').toString() } : null,
     secrets: (await context.secrets.list(app)).map(({ name }) => name),
     replace: false,
-    running: [],
-    isUnused: isUnusedServer(await parts.engine.targets()),
+    running: targets.flatMap((one) => (one.admitted ? one.target : [])),
+    isUnused: step === 'prepare' ? isUnusedServer(targets) : () => true,
+    ...operator,
   };
   const command = ['idunn add', kind, version ?? [], '--to', app].flat().join(' ');
+  const advice = (remedy: string) => (operator ? remedy : remedy.replace('add --replace', `run ${command} --replace`));
   const declined = (why: { code: string; reason: string; remedy: string }): Outcome<never> =>
-    refused(
-      refusal(why.code as Refusal['code'], why.reason, {
-        remedy: why.remedy.replace('add --replace', `run ${command} --replace`),
-      }),
-    );
+    refused(refusal(why.code as Refusal['code'], why.reason, { remedy: advice(why.remedy) }));
   const chosen = whyNotInstalled(request) ?? chooseServer(order);
   if (!chosen.ok) return declined(chosen.refusal);
-  const { target, text, unused } = chosen.value;
-  const [stateRoot, appRoot] = [stateRootOf(directory, target), stateRootOf(directory, app)];
-  const users = text === null && context.machine.user.uid === 0 ? [uniqueUser(directory, target)] : [];
+  const { target, text, unused, moved = null } = chosen.value;
+  const obstacle = moved && (await whyNotMoved(parts.backups, targets, moved));
+  if (obstacle?.ok === false) return declined(obstacle.refusal);
+  const isRoot = context.machine.user.uid === 0;
+  const data = (await openDirectoryOf(directory, isRoot)) ?? directory;
+  const [stateRoot, appRoot] = [stateRootOf(data, target), stateRootOf(data, app)];
+  const users = text === null && isRoot ? [uniqueUser(directory, target)] : [];
   const port = await freePort(join(directory, 'bindings'), firstPortOf(request));
-  const files = addition(order, { ...chosen.value, kind, version, app, stateRoot, port, user: users[0] }, appRoot);
+  const usual = { ...chosen.value, kind, app, stateRoot, port, user: users[0] };
+  const files = addition(order, { ...usual, version, port: order.port ?? port }, appRoot);
   if (!files.ok) return declined(files.refusal);
-  const isChanged = text !== order.bindings.get(target);
+  const { server, binding, variables, notes, recipe: edited, isNewDatabase } = files.value;
+  const [before, isNew] = [order.bindings.get(target), text === null || unused !== undefined];
   const remedy = `To go on with it, run ${command}.`;
-  if (isChanged && text !== null && !unused)
+  if (!operator && text !== before && !isNew)
     return declined({ code: 'init-exists', reason: `${target} has another version`, remedy });
-  const directories = text === null ? [stateRoot] : [];
-  const appDirectories = state === undefined && files.value.isNewDatabase ? [appRoot] : [];
-  // A service's name must not expose existing data, such as /srv/www.
-  for (const root of [...directories, ...appDirectories]) {
+  const directories = text === null ? [stateRoot] : moved ? [moved.to] : [];
+  const appDirectories = bound.binding.state?.root === undefined && isNewDatabase ? [appRoot] : [];
+  // A service's name must not expose existing data, such as /srv/www, to a session.
+  for (const root of operator ? [] : [...directories, ...appDirectories]) {
     if ((await readdir(root).catch(() => [])).length > 0)
       return declined({ code: 'init-exists', reason: `${root} is there already, and not empty`, remedy });
   }
-  const binding = { path: join(directory, 'bindings', `${target}.toml`), text: text ?? files.value.server };
-  const grant = isChanged ? { target, binding, users, directories, replaces: text !== null } : null;
-  const edited = files.value.recipe;
-  const recipe =
-    edited === null || edited.trim() === order.tree?.recipe.trim() ? null : { path: source.recipe, text: edited };
-  return ok({ target, bound, grant, files: files.value, recipe, appDirectories });
+  const { admitted, down } = targets.find((one) => one.target === app) ?? {};
+  const answer: ApiReply<'addServer'> = {
+    schema: 'idunn.server-added/v1',
+    server: target,
+    variables,
+    notes,
+    recipe: !edited || edited.trim() === order.tree?.recipe.trim() ? null : { path: source.recipe, text: edited },
+    changed: [...(text === before ? [] : [target]), ...(binding === bound.document.text ? [] : [app])],
+    isNew,
+    startsEmpty: isNewDatabase && Boolean(admitted ?? down?.revision),
+    moved: moved && { from: moved.from, owners: moved.owners },
+  };
+  const undo: Undo = { text: before ?? serverBinding(usual).text, unlessFilesIn: isNew ? (unused ?? stateRoot) : null };
+  return ok({ target, text: text ?? server, before, users, directories, undo, bound, binding, appDirectories, answer });
+}
+
+/** Writes the server's binding. */
+async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
+  const { target, text, before, directories } = plan;
+  if (!operator && deps.additions.get(target) === 'adding') return ok('begun');
+  await writeFile(fileOf(deps, `.${target}.undo`), JSON.stringify(plan.undo), { mode: 0o600 });
+  if (text === before) return ok('unchanged');
+  if (before !== undefined)
+    return makeStateDirectories(directories).then(() => rewrite(deps, by, target, before, text));
+  // The command creates the user, because it also records that for `idunn setup --remove`.
+  const [users, binding] = [operator ? [] : plan.users, { path: fileOf(deps, `${target}.toml`), text }];
+  const grant = { target, binding, users, directories, replaces: false };
+  return grantBinding(deps.context, grant, { digest: digestBytes(text) }, by);
+}
+
+/** A version or port that cannot start must not stay in the binding, unless the only files are of that version. */
+async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promise<Outcome<unknown>> {
+  const file = fileOf(deps, `.${target}.undo`);
+  const { text, unlessFilesIn } = JSON.parse(await readFile(file, 'utf8')) as Undo;
+  const before = await readFile(fileOf(deps, `${target}.toml`), 'utf8');
+  await rm(file);
+  const stays = text === before || (unlessFilesIn !== null && !isUnusedServer([])(target, unlessFilesIn));
+  return stays ? ok('unchanged') : rewrite(deps, by, target, before, text);
+}
+
+async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
+  const { target, bound, binding } = plan;
+  await rm(fileOf(deps, `.${target}.undo`), { force: true });
+  if (binding === bound.document.text) return ok('unchanged');
+  await makeStateDirectories(plan.appDirectories);
+  const written = await rewriteBinding(bound, binding);
+  if (!written.ok) return written;
+  const body = { name: target, before: digestBytes(bound.document.text), digest: digestBytes(binding) };
+  await recordGrant(deps.context, by, { kind: 'server.added', subject: app, body });
+  return ok(await deps.context.fleet.read());
+}
+
+async function rewrite(deps: Deps, by: Requester, target: string, before: string, text: string) {
+  const entry = { kind: 'binding.granted', subject: target, body: { digest: digestBytes(text) } };
+  await recordGrant(deps.context, by, entry);
+  const written = await rewriteBinding({ document: { file: fileOf(deps, `${target}.toml`), text: before } }, text);
+  return written.ok ? ok(await deps.context.fleet.read()) : written;
 }
 
 async function startServer(
@@ -144,18 +216,4 @@ async function startServer(
   return result?.outcome === 'admitted'
     ? receipt
     : refused(result?.refusal ?? refusal('provider-missing', `${target} did not start.`));
-}
-
-/** Plans again, because the app's binding may have changed while the server started. */
-async function linkApp(deps: Deps, request: ServerRequest): Promise<Outcome<unknown>> {
-  const planned = await planServer(deps, request);
-  if (!planned.ok) return planned;
-  const { target, bound, files, appDirectories } = planned.value;
-  if (files.binding === bound.document.text) return planned;
-  await makeStateDirectories(appDirectories);
-  const written = await rewriteBinding(bound, files.binding);
-  if (!written.ok) return written;
-  const body = { name: target, before: digestBytes(bound.document.text), digest: digestBytes(files.binding) };
-  await recordGrant(deps.context, request.by, { kind: 'server.added', subject: request.app, body });
-  return ok(await deps.context.fleet.read());
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'smol-toml';
 import type { Facts } from '../facts.ts';
 import { type AdditionOrder, addition, chooseServer } from './addition.ts';
-import { declaredServers } from './variables.ts';
+import { declaredServers, serverVariables } from './variables.ts';
 
 const BINDING = 'target = "shop"\n\n# mine\n[environment]\nPORT = "{endpoint-port}"\n';
 const RECIPE = 'target = "shop"\n\n[service]\nrequired_environment = ["PORT"]\n';
@@ -33,7 +33,7 @@ function add(more: Partial<AdditionOrder>) {
     running: [],
     isUnused: () => false,
     bindings: new Map([['shop', BINDING]]),
-    tree: { recipe: RECIPE, facts: factsOf({}) },
+    tree: { recipe: RECIPE },
     ...more,
   };
   const chosen = chooseServer(order);
@@ -49,7 +49,9 @@ function add(more: Partial<AdditionOrder>) {
 
 test('Redis needs no change of the recipe, and each variable keeps its database', () => {
   const facts = factsOf({ 'app.py': 'os.environ.get("CELERY_BROKER_URL", "redis://localhost:6379/1")' });
-  const { binding, recipe, variables } = add({ tree: { recipe: RECIPE, facts } });
+  const { binding, recipe, variables } = add({
+    tree: { recipe: RECIPE, found: serverVariables(facts, 'redis', 'redis') },
+  });
   assert.equal(recipe, RECIPE);
   assert.deepEqual(variables, ['CELERY_BROKER_URL']);
   assert.match(binding, /# mine\n[^]*CELERY_BROKER_URL = "redis:\/\/:\{dependency-secret:redis\}@.*\/1"/);
@@ -58,7 +60,7 @@ test('Redis needs no change of the recipe, and each variable keeps its database'
 test('a database gets a store with a free id, and a second run changes nothing', () => {
   const recipe = `${RECIPE}\n[[state.store]]\nid = "db"\nkind = "sqlite"\npath = "a.db"\n`;
   for (const kind of ['postgres', 'mariadb', 'redis'] as const) {
-    const first = add({ kind, tree: { recipe, facts: factsOf({}) } });
+    const first = add({ kind, tree: { recipe } });
     assert.deepEqual(add(first.again).again, first.again);
     if (kind !== 'redis') assert.match(first.binding, new RegExp(`DATABASE_URL = "\\{state-url:${kind}\\}"`));
   }

@@ -3,18 +3,17 @@
 import { majorOfServer, type NamedServer, otherMajor, parseServer, SERVERS } from '@idunn/kernel';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
-import type { Facts } from '../facts.ts';
 import { withRecipe } from '../write/image.ts';
 import { sectionsOf, textOfSections, valueAt, withKey } from '../write/sections.ts';
-import { serverValue, serverVariables } from './variables.ts';
+import { serverValue } from './variables.ts';
 import { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './write.ts';
 
 export interface AdditionOrder extends NamedServer {
   readonly app: string;
   /** The texts of the fleet's bindings, by service. */
   readonly bindings: ReadonlyMap<string, string>;
-  /** The app's work tree, if the command was typed there. The daemon knows only its committed recipe. */
-  readonly tree: { readonly recipe: string; readonly facts?: Facts } | null;
+  /** The app's recipe, and from a work tree its `serverVariables`, for a link named as the kind. */
+  readonly tree: { readonly recipe: string; readonly found?: Readonly<Record<string, string>> } | null;
   /** The app's stored secrets that have a value. */
   readonly secrets: readonly string[];
   /** Further variables that should lead to the server. */
@@ -169,11 +168,12 @@ function variablesOf(order: AdditionOrder, binding: string, server: WrittenServe
   const slots = store === null ? [`{dependency-host:${link}}`] : [`{state-url:${id}}`, `{state-host:${id}}`];
   const bound = new Map(entriesAt(binding, 'environment'));
   const known = [...bound.keys()].filter((name) => slots.some((one) => JSON.stringify(bound.get(name)).includes(one)));
-  const found = known.length > 0 || !tree?.facts ? {} : serverVariables(tree.facts, kind, link);
+  const found = known.length > 0 ? {} : (tree?.found ?? {});
   const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
   const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
+  const [usual, own] = store === null ? [kind, link] : ['db', id];
   const values = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
-    ([name, value]) => [name, store === null ? value : value.replaceAll(':db}', `:${id}}`)] as const,
+    ([name, value]) => [name, value.replaceAll(`:${usual}}`, `:${own}}`)] as const,
   );
   const taken = values.flatMap(([name, value]) => ((bound.get(name) ?? value) === value ? [] : `the variable ${name}`));
   return { known, added: Object.fromEntries(values), taken };

@@ -9,7 +9,7 @@ import {
   fleetDirectories,
   locateFleet,
 } from '@idunn/client';
-import { closedDirectory, fleetText, freePort, stateRootOf } from '@idunn/init';
+import { fleetText, freePort, openDirectoryOf, stateRootOf } from '@idunn/init';
 import type { InstallEnvironment } from '../system/context.ts';
 import { exists } from '../system/write-once.ts';
 
@@ -62,9 +62,7 @@ export async function placeInFleet(
   const trusted = await checkFleetTrusted(directory);
   if (!trusted.ok) return trusted;
   const port = options.port ?? (await freePort(join(directory, 'bindings')));
-  // Services of a root daemon run as other users, who cannot reach a fleet below /root.
-  const isClosed = environment.root && (await closedDirectory(directory)) !== null;
-  const open = isClosed ? `/var/lib/idunn-${shortDigest(directory)}` : null;
+  const open = await openDirectoryOf(directory, environment.root);
   const runtime = open === null ? runtimeOf(directory, environment.user.uid) : join(open, 'run');
   const existing = fresh ? null : await fleetDirectories(directory, { root, home, variable });
   return answered({

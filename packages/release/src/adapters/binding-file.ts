@@ -1,13 +1,14 @@
 import { chown, readFile, realpath, stat } from 'node:fs/promises';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { BindingDocument } from '../binding/parse.ts';
 import { writeDurably } from './files.ts';
+
+type ReadFile = { readonly document: { readonly file: string; readonly text: string } };
 
 /**
  * Replaces the text of a binding, unless the file was edited since it was read. The file keeps its mode, owner and line
  * endings, and a link stays a link.
  */
-export async function rewriteBinding({ document }: BindingDocument, text: string): Promise<Outcome<'written'>> {
+export async function rewriteBinding({ document }: ReadFile, text: string): Promise<Outcome<'written'>> {
   const failed = (why: string): Outcome<never> =>
     refused(refusal('binding-not-written', `${document.file} was not changed: ${why}.`));
   try {

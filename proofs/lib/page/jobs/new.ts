@@ -21,7 +21,11 @@ const requests: readonly GuardedRequest[] = [
   { path: '/v1/targets/shop/allow-root', body: {}, allowed: 'nobody' },
   { path: '/v1/targets/shop/servers', allowed: 'viewers' },
   { path: '/v1/targets/ghostlight/servers', body: { kind: 'mariadb', variables: [] } },
-  { path: '/v1/targets/shop/servers', body: { kind: 'mariadb', variables: [], replace: true }, allowed: 'nobody' },
+  {
+    path: '/v1/targets/shop/servers',
+    body: { kind: 'mariadb', variables: [], operator: { step: 'prepare', replace: true, tree: null } },
+    allowed: 'nobody',
+  },
   { path: '/v1/targets/ghostlight/servers/use', body: {} },
   { path: '/v1/notify' },
   { path: '/v1/notify', body: { url: '' } },

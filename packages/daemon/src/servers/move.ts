@@ -1,19 +1,20 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Answer, type Client, declined } from '@idunn/client';
-import { exists } from '@idunn/install/system';
+import { type Answer, declined } from '@idunn/schemas/answer';
+import type { ApiParts } from '../api/deps.ts';
 
 /** A new major version starts empty, so each database needs a backup with its last write (P6). */
 export async function whyNotMoved(
-  client: Pick<Client, 'backups'>,
+  backups: Pick<ApiParts['backups'], 'list'>,
   targets: readonly { readonly target: string; readonly down?: { since: string; revision: string | null } }[],
   { to, owners }: { readonly to: string; readonly owners: readonly string[] },
 ): Promise<Answer<never> | null> {
-  if (await exists(join(to, 'server/data')))
+  if (existsSync(join(to, 'server/data')))
     return declined('init-exists', `${to} has the files of an earlier server`, 'Rename or delete that directory.');
   for (const { target, down } of targets) {
     if (!owners.includes(target) || !down?.revision) continue;
-    const listed = await client.backups(target);
-    if (!listed.ok) return listed;
+    const listed = await backups.list(target);
+    if (!listed.ok) return declined(listed.refusal.code, listed.refusal.reason, listed.refusal.remedy);
     if (listed.value.backups.some(({ takenAt }) => Date.parse(takenAt) >= Date.parse(down.since))) continue;
     const reason = `${target} has no backup with its last writes, and the new server starts empty`;
     return declined('provider-incompatible', reason, `Run idunn backup ${target}, and this command again.`);

@@ -12,9 +12,9 @@ test('a server moves only to an empty directory, and after a backup of each stop
   const down = { since: '2030-01-02T00:00:00.000Z', revision: 'abc' };
   const targets = ['shop', 'unrelated'].map((target) => ({ target, down }));
   async function why(...times: readonly string[]): Promise<string> {
-    const backups = async (target: string) =>
+    const list = async (target: string) =>
       ({ ok: true, value: { backups: target === 'shop' ? times.map((takenAt) => ({ takenAt })) : [] } }) as never;
-    return JSON.stringify(await whyNotMoved({ backups }, targets, { to, owners: ['shop'] }));
+    return JSON.stringify(await whyNotMoved({ list }, targets, { to, owners: ['shop'] }));
   }
   assert.match(await why(), /idunn backup shop/);
   assert.match(await why('2030-01-01T00:00:00.000Z'), /idunn backup shop/);
