@@ -83,13 +83,13 @@ export type ServiceDraft = z.infer<typeof serviceDraft>;
 export const addServerRequest = wantedServer.extend({
   ...reasonShape,
   version: z.exactOptional(z.string().regex(/^\d{1,4}(?:\.\d{1,4}){0,2}$/, 'a version such as 17 or 8.4')),
-  /** Only for the operator, who creates the server's user and deploys it after `prepare`, then sends `link` or `undo`. */
+  /** For the operator, who creates the server's user and deploys it after `prepare`, then sends `link` or `undo`. */
   operator: z.exactOptional(
     z.strictObject({
       step: z.enum(['prepare', 'link', 'undo']),
       replace: z.boolean(),
       port: z.exactOptional(z.int().min(1).max(65_535)),
-      /** In place of the committed recipe. `found`: the variables that its sources read, for a link named as the kind. */
+      /** In place of the committed recipe. `found`: the variables that its code reads, for a link named as the kind. */
       tree: z.strictObject({ recipe: z.string(), found: z.record(z.string(), z.string()) }).nullable(),
     }),
   ),

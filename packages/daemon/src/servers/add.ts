@@ -1,5 +1,5 @@
 // Adds a server, for `idunn add` and for the page. Each step plans from the files, so a new daemon can take the next.
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest } from '@idunn/client';
@@ -24,9 +24,11 @@ import {
   type Refusal,
   refusal,
   refused,
+  replaceFile,
   risingId,
   type Turns,
 } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { FALLBACK_RECIPE, isFromGit, rewriteBinding, sourceRequest } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
@@ -157,7 +159,8 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
 async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, text, before, directories } = plan;
   if (!operator && deps.additions.get(target) === 'adding') return ok('begun');
-  await writeFile(fileOf(deps, `.${target}.undo`), JSON.stringify(plan.undo), { mode: 0o600 });
+  const kept = await replaceFile(fileOf(deps, `.${target}.undo`), JSON.stringify(plan.undo));
+  if (kept.kind === 'failed') return notWritten(kept.because);
   if (text === before) return ok('unchanged');
   if (before !== undefined)
     return makeStateDirectories(directories).then(() => rewrite(deps, by, target, before, text));
@@ -172,14 +175,14 @@ async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promis
   const file = fileOf(deps, `.${target}.undo`);
   const { text, unlessFilesIn } = JSON.parse(await readFile(file, 'utf8')) as Undo;
   const before = await readFile(fileOf(deps, `${target}.toml`), 'utf8');
-  await rm(file);
+  await removeTree(file);
   const stays = text === before || (unlessFilesIn !== null && !isUnusedServer([])(target, unlessFilesIn));
   return stays ? ok('unchanged') : rewrite(deps, by, target, before, text);
 }
 
 async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, bound, binding } = plan;
-  await rm(fileOf(deps, `.${target}.undo`), { force: true });
+  await removeTree(fileOf(deps, `.${target}.undo`));
   if (binding === bound.document.text) return ok('unchanged');
   await makeStateDirectories(plan.appDirectories);
   const written = await rewriteBinding(bound, binding);
