@@ -69,7 +69,7 @@ export interface LocalHost extends Host {
   /** The user of a running program; `null` if that is Idunn's own. */
   readonly runsAs: (activation: string) => Promise<Separation | null>;
   readonly adoption: HostAdoption;
-  /** Whether a control group is delegated to Idunn. */
+  /** Whether Idunn can create control groups. Root can, even if none is delegated to it. */
   readonly hasControlGroups: boolean;
   readonly teardown: Teardown;
   readonly region: HostRegion;

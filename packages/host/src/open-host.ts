@@ -134,7 +134,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     attendant,
     runsAs: async (activation) => (await linux?.workload.runsAs(activation)) ?? null,
     adoption: createAdoption(options, backup, { rehearse }),
-    hasControlGroups: typeof linux?.delegated === 'string',
+    hasControlGroups: linux?.workload.endsProvable === true,
     teardown: {
       clearManagers: async () => (await linux?.workload.clearManagers(null)) ?? ok('removed'),
       removeBuilds: (target, builds) => removeTargetBuilds(options, runtime, target, builds),

@@ -54,6 +54,9 @@ export type ServiceWishes = z.infer<typeof serviceWishes>;
 /** `digest` identifies the draft that the user saw. */
 export const addServiceRequest = z.strictObject({ ...reasonShape, wishes: serviceWishes, digest: z.string() });
 
+export const deleteServiceRequest = z.strictObject({ ...reasonShape, target: name });
+export const serviceDeleted = z.object({ schema: z.literal('idunn.service-deleted/v1'), target: z.string() });
+
 const file = z.object({ path: z.string(), text: z.string() });
 
 /** A preview of adding a repository as a service. */

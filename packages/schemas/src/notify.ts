@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { name } from './command.ts';
 import { instant } from './common.ts';
 
-const channelKind = z.enum(['slack', 'discord', 'mattermost', 'telegram', 'ntfy', 'mail', 'heartbeat']);
+const channelKind = z.enum(['slack', 'discord', 'mattermost', 'telegram', 'ntfy', 'mail', 'heartbeat', 'webhook']);
 
 /** `failed` is tried again; `rejected` is a permanent error, after which the message is dropped. */
 const notifyAttempt = z.object({
@@ -16,8 +16,9 @@ export const notifyChannels = z.object({
   channels: z.array(
     z.object({
       name: z.string(),
-      /** `webhook` and `command` are those of fleet.toml. */
-      kind: z.enum([...channelKind.options, 'webhook', 'command']),
+      kind: z.enum([...channelKind.options, 'command']),
+      /** Only an edit of fleet.toml changes or removes it. */
+      isInFleetFile: z.exactOptional(z.literal(true)),
       /** Without the secret parts. */
       address: z.string(),
       deployments: z.boolean(),

@@ -3,7 +3,7 @@ import type { Environment } from '../edge/environment.ts';
 import { targetName } from '../program/arguments.ts';
 import type { Finish } from '../program/options.ts';
 
-const KINDS = ['slack', 'discord', 'mattermost', 'telegram', 'ntfy', 'mail', 'heartbeat'];
+const KINDS = ['slack', 'discord', 'mattermost', 'telegram', 'ntfy', 'mail', 'heartbeat', 'webhook'];
 
 const collect = (one: string, all: readonly string[] = []): string[] => [...all, one];
 
@@ -14,7 +14,8 @@ What to give as the URL:
   ntfy                        https://ntfy.sh/TOPIC, or https://:TOKEN@HOST/TOPIC
   mail                        smtp://USER:PASSWORD@HOST:587, with --to ADDRESS
   heartbeat                   a URL that raises an alarm unless it is called;
-                              Idunn calls it every minute`;
+                              Idunn calls it every minute
+  webhook                     any URL, with --kind webhook; it gets JSON`;
 
 export function notifyCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const notify = idunn.command('notify').description('send incidents to a chat, a phone or a mailbox');

@@ -32,6 +32,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'hold.engaged': 'Put restarts on hold',
   'hold.cleared': 'Allowed restarts again',
   'binding.granted': 'Added the service',
+  'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',
   'server.added': 'Added the database {name}',
   'backup.opened': 'Opened a copy of a backup',

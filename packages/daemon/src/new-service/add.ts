@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { askedEntry, type Requester } from '@idunn/authority';
+import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/init';
 import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
@@ -42,6 +42,17 @@ export async function recordGrant(
     history: [askedEntry(by, { ...what, atMs: machine.clock.wallMs() })],
   });
   if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `${what.kind}: ${result.kind}`);
+}
+
+/** Waits for the end of a transaction. */
+export async function resultOf(engine: Pick<EngineApi, 'subscribe' | 'transaction'>, transaction: string) {
+  const ended = Promise.withResolvers<void>();
+  const unsubscribe = engine.subscribe((event) => {
+    if (event.event === 'outcome' && event.transaction === transaction) ended.resolve();
+  });
+  if (!(await engine.transaction(transaction))?.result) await ended.promise;
+  unsubscribe();
+  return (await engine.transaction(transaction))?.result;
 }
 
 export async function makeStateDirectories([state, ...inside]: readonly string[]): Promise<void> {

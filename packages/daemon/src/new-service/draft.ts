@@ -29,6 +29,8 @@ export interface DraftDeps {
   readonly isKnown: (target: string) => Promise<boolean>;
   /** The digest of the binding that was added for the target, while nothing has been admitted under it. */
   readonly unproven: (target: string) => Promise<string | null>;
+  /** An invited person has no account on the machine, and so may name none of its paths. */
+  readonly isInvited?: boolean;
 }
 
 export interface Drafted extends Pick<ReadSource, 'users' | 'directories' | 'secrets'> {
@@ -63,7 +65,7 @@ export async function draftService(
 
 /** Reads the commit as the fleet's Git user. */
 async function draftCommit(
-  { context, drivers }: DraftDeps,
+  { context, drivers, isInvited }: DraftDeps,
   wishes: ServiceWishes,
   port: number,
   signal: AbortSignal,
@@ -73,6 +75,12 @@ async function draftCommit(
   // Do not expand ~ for a root daemon, because the operator hardly means root's home.
   const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
   const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
+  if (isInvited && transport !== 'https' && transport !== 'ssh') {
+    const reason = 'This is no address of a Git host. An invited person cannot deploy from a path on the server.';
+    const remedy =
+      'Push the repository to a Git host, and give its SSH address, or its https address without a password.';
+    return refused(refusal('request-invalid', reason, { remedy }));
+  }
   if (transport === undefined) {
     const remedy = 'Give an https address without a password, an SSH address, or a path that begins with a slash.';
     return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
@@ -125,7 +133,7 @@ async function failedGuess({ unproven }: DraftDeps, target: string, file: string
 }
 
 /** Reads only the binding's own field, because its embedded recipe comes from the untrusted repository. */
-function stateRootIn(binding: string | null, file: string): string | undefined {
+export function stateRootIn(binding: string | null, file: string): string | undefined {
   const parsed = binding === null ? null : parseBinding(binding, file);
   return parsed?.ok ? parsed.value.binding.state?.root : undefined;
 }

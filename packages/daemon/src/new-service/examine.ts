@@ -2,16 +2,14 @@ import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
 import {
   type AnyProposal,
-  bindingText,
   DAILY_BACKUPS,
   declaredServers,
   type Facts,
+  filesOf,
   namesServer,
   type Proposal,
-  proposeAny,
   quoted,
   RECIPE,
-  recipeText,
   stateRootOf,
   uniqueUser,
   withoutMigrations,
@@ -19,6 +17,7 @@ import {
 } from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
+import { proposeAlone, tasksOf } from './tasks.ts';
 import { withVariables } from './variables.ts';
 
 export interface Examination {
@@ -68,11 +67,14 @@ export function examine(asked: Examination): Answer<Examined> {
   const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
   const stateRoot = stateRootOf(fleet, target);
-  const recipe = committed ?? recipeText(proposal, facts.prefix);
+  const { binding: text, missing, ...files } = filesOf(proposal, facts, { stateRoot, port, users, access });
+  const recipe = committed ?? files.recipe;
   // The values that are asked for are no mistakes in the files.
-  const complete = committed ?? recipeText(service === null ? proposal : { ...service, asked: [] }, facts.prefix);
-  const { text, missing } = bindingText(proposal, facts, { stateRoot, port, users, access });
-  const programs = [...proposal.steps.map(({ argv }) => argv[0]), service?.service.interpreter ?? []].flat();
+  const plain = filesOf(service === null ? proposal : { ...service, asked: [] }, facts, { stateRoot, port, access });
+  const complete = committed ?? plain.recipe;
+  const tasks = service === null ? [] : [...service.processes, service.releaseCommand ?? []].flat();
+  const started = [service?.service, ...tasks.map(({ program }) => program)].flatMap((one) => one?.interpreter ?? []);
+  const programs = [...proposal.steps.map(({ argv }) => argv[0]), ...started];
   const kept = [
     ...(postgres ? ['a PostgreSQL database'] : []),
     ...stores.map((one) => posix.join(stateRoot, one.path)),
@@ -86,6 +88,7 @@ export function examine(asked: Examination): Answer<Examined> {
         .join(', '),
     }),
     Build: proposal.steps.map(({ argv }) => argv.join(' ')).join('; '),
+    ...tasksOf(recipe, path),
     User:
       service === null
         ? ''
@@ -102,7 +105,8 @@ export function examine(asked: Examination): Answer<Examined> {
     what: `it may also read ${optional.join(', ')}`,
     remedy: 'If it needs one of them, add it to “Variables” or “Secrets”.',
   };
-  const inside = stores.filter(({ kind }) => kind === 'files').map((store) => posix.join(stateRoot, store.path));
+  // The deployment makes a mounted directory, with the files that the repository has in it.
+  const inside = stores.flatMap((one) => (one.kind === 'files' && !one.mount ? posix.join(stateRoot, one.path) : []));
   return answered({
     target,
     recipe: { path, text: recipe, committed: committed !== null },
@@ -110,17 +114,19 @@ export function examine(asked: Examination): Answer<Examined> {
     binding: withVariables(text, wishes.variables) + (committed === null ? fallbackText(recipe, path) : ''),
     checked: {
       recipe: users.length === 0 ? complete : withoutMigrations(complete),
-      binding: withVariables(bindingText(proposal, facts, { stateRoot, port, access }).text, [
-        ...linked,
-        ...(wishes.variables ?? []),
-      ]),
+      binding: withVariables(plain.binding, [...linked, ...(wishes.variables ?? [])]),
     },
     guesses: proposal.guesses.map(({ kind = 'suspected', what, because }) => ({
       what: kind === 'suspected' ? `probably ${what}` : what,
       because,
     })),
     doubts: [
-      ...proposal.doubts.map(({ what, remedy }) => ({ what, remedy: onPage(remedy) })),
+      ...proposal.doubts
+        .toSorted((one, other) => Number(other.isBlocking ?? false) - Number(one.isBlocking ?? false))
+        .map(({ what, remedy, isBlocking, isUnsafe }) => ({
+          what: isUnsafe ? `unsafe: ${what}` : isBlocking ? `it is unlikely to work yet: ${what}` : what,
+          remedy: onPage(remedy),
+        })),
       ...(optional.length > 0 ? [unset] : []),
     ],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
@@ -138,7 +144,7 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const recipe = parsed?.value.recipe;
   const wished = givenNames(wishes).some(namesServer) ? false : undefined;
   const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
-  let proposed = proposeAny(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
+  let proposed = proposeAlone(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
   if (recipe) {
     const own = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
     proposed = answered({ ...own, ...(recipe.tools && { tools: recipe.tools }) });
@@ -186,6 +192,7 @@ const onPage = (remedy: string): string =>
     .replace(/^Run init once for each: idunn init --repository/, 'Name one in “Directory”, such as')
     .replace(/^Use --tcp for another protocol, or --health \/PATH for/, 'Fill in “Health path” with')
     .replace('with --health /PATH', 'in “Health path”')
+    .replace('its state with --state.', 'its database in “Data to keep”.')
     .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“Data to keep”')
     .replace(': idunn init -- ', ' in “Start command”: ')
     .replace('run idunn init again', 'check again');

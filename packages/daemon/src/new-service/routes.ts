@@ -2,15 +2,19 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
-import { isSession } from '../api/requester.ts';
+import { isInvited, isSession } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ServerAdditions } from '../servers/add.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';
-import type { DraftDeps } from './draft.ts';
+import type { DraftDeps, draftService } from './draft.ts';
 
 const WAITING_LIMIT = 8;
 const ENTRIES_LIMIT = 500;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
+
+type EntryFields = Partial<Record<'outcome' | 'digest' | 'phase' | 'transaction', string>>;
+
+const draft: typeof draftService = async (...request) => (await import('./draft.ts')).draftService(...request);
 
 export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const isKnown = async (target: string) =>
@@ -19,12 +23,15 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
     if ((await parts.engine.target(target))?.transaction || whereElse(parts, target) !== null) return null;
     // Adding a server edits the binding too. Each such edit leads from one digest to the next.
     const edits: { before?: string; digest?: string }[] = [];
-    for (const { kind, body } of await parts.history({ subject: target, limit: ENTRIES_LIMIT })) {
-      const { outcome, digest = null } = body as { outcome?: string; digest?: string };
+    const entries = await parts.history({ subject: target, limit: ENTRIES_LIMIT });
+    const bodies = entries.map(({ body }) => body as EntryFields);
+    const removals = bodies.flatMap(({ phase, transaction }) => (phase === 'removing' ? [transaction] : []));
+    for (const { kind, body } of entries) {
+      const { outcome, digest = null, transaction } = body as EntryFields;
       if (kind === 'server.added') edits.unshift(body as object);
       if (kind === 'binding.granted')
         return edits.reduce((now, one) => (one.before === now && one.digest) || null, digest);
-      if (kind === 'transaction.outcome' && !FAILED.has(outcome)) return null;
+      if (kind === 'transaction.outcome' && !FAILED.has(outcome) && !removals.includes(transaction)) return null;
     }
     return null;
   }
@@ -55,12 +62,16 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
     ];
     return inTurn((deps) => addServer({ ...deps, parts, additions, turns }, request));
   });
-  serve('draftService', {}, ({ body, signal }) =>
+  serve('draftService', {}, ({ body, signal, request }) =>
     inTurn(async (deps) => {
-      const drafted = await (await import('./draft.ts')).draftService(deps, body, signal);
+      const drafted = await draft({ ...deps, isInvited: isInvited(request) }, body, signal);
       return drafted.ok ? ok(drafted.value.draft) : drafted;
     }),
   );
+  serve('deleteService', { knows }, async ({ body, by }) => {
+    const [{ deleteService }, requester] = [await import('./delete.ts'), await by()];
+    return inTurn((deps) => deleteService({ ...deps, parts, additions }, body.target, requester));
+  });
   serve('addService', {}, async ({ body, by, signal, request }) => {
     const { variables = [], settings = {} } = body.wishes;
     const given = [...variables.map(({ name, value }) => [name, value] as const), ...Object.entries(settings)];
@@ -68,7 +79,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
     if (locked !== null && isSession(request)) return locked;
     const requester = await by();
     return inTurn(async (deps) => {
-      const drafted = await (await import('./draft.ts')).draftService(deps, body.wishes, signal);
+      const drafted = await draft({ ...deps, isInvited: isInvited(request) }, body.wishes, signal);
       if (!drafted.ok) return drafted;
       return (await import('./add.ts')).addService(deps.context, drafted.value, body.digest, requester);
     });

@@ -40,7 +40,8 @@ export function destinationOf(request: AddChannelRequest): Outcome<ChannelAddres
   const isSmtp = url.protocol.startsWith('smtp');
   const kind = request.kind ?? (isSmtp ? 'mail' : KINDS.find(([form]) => form.test(url.hostname + url.pathname))?.[1]);
   if (kind === undefined) {
-    const remedy = 'Add --kind slack, discord, mattermost, telegram, ntfy or heartbeat. Mail takes an smtp:// URL.';
+    const remedy =
+      'Add --kind slack, discord, mattermost, telegram, ntfy, heartbeat or webhook. Mail takes an smtp:// URL.';
     return invalid('Idunn cannot tell which service this URL belongs to.', remedy);
   }
   if (isSmtp !== (kind === 'mail')) return invalid('Mail, and only mail, takes an smtp:// URL.', 'Leave --kind out.');
@@ -54,6 +55,9 @@ export function destinationOf(request: AddChannelRequest): Outcome<ChannelAddres
   }
   if (kind === 'heartbeat' && request.deployments) {
     return invalid('A heartbeat carries no messages.', 'Leave --deployments out.');
+  }
+  if (kind === 'webhook' && request.deployments) {
+    return invalid('A plain webhook gets only incidents.', 'Leave --deployments out.');
   }
   return kind === 'telegram' ? telegram(url, request) : ok({ kind, url: url.href, to: [] });
 }

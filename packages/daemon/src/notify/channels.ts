@@ -117,14 +117,17 @@ export class Channels {
   }
 
   #listed(channels: Iterable<Channel>): Outcome<NotifyChannels> {
-    const listed = [...channels].map(({ name, kind, address, deployments, last }) => {
-      return { name, kind, address, deployments, waiting: this.#parts.notifiers.waitingFor(name), last };
+    const listed = [...channels].map(({ name, kind, address, deployments, last, stored }) => {
+      const waiting = this.#parts.notifiers.waitingFor(name);
+      return { name, kind, ...(!stored && { isInFleetFile: true as const }), address, deployments, waiting, last };
     });
     return ok({ schema: 'idunn.notify/v1', channels: listed });
   }
 
   #ofStored(stored: StoredChannel): Channel {
     const { name, kind, url, to, deployments, rejected: last = null } = stored;
+    // A receiver gets the same requests as from a `[[notify]]`.
+    if (kind === 'webhook') return { ...this.#ofFleetFile({ id: name, webhook: url }), last, stored };
     const send: Channel['send'] = async (notice, signal) => {
       const message = 'title' in notice ? notice : incidentMessage(notice, this.#parts.subjectOf);
       return (await import('./send.ts')).send(stored, message, this.#parts.wallMs(), signal);

@@ -40,6 +40,7 @@ export function requestOf({ kind, url: address, to }: ChannelAddress, message: M
     }
     case 'heartbeat':
     case 'mail':
+    case 'webhook':
       return { url, headers: {}, body: null };
   }
 }

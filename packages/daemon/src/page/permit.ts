@@ -111,6 +111,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/targets/:target/password': 'operate',
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
+  'POST /v1/services/delete': only('target reason'),
   'GET /v1/targets/:target/servers': 'view',
   'POST /v1/targets/:target/servers': only('kind version variables reason'),
   'POST /v1/targets/:target/servers/use': only('operationId reason'),

@@ -3,7 +3,14 @@ import { fieldsOf } from '../api/requester.ts';
 import { shapeOf } from '../api/serve.ts';
 
 /** These name a service, but concern the files or the page of the machine that was asked. */
-const LOCAL: ReadonlySet<CallName> = new Set(['adopt', 'draftService', 'addService', 'takeBuild', 'makeLink']);
+const LOCAL: ReadonlySet<CallName> = new Set([
+  'adopt',
+  'draftService',
+  'addService',
+  'deleteService',
+  'takeBuild',
+  'makeLink',
+]);
 
 /**
  * The services that a request is about, or the id of a transaction, batch, command or package. It reads only the names

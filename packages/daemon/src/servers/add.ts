@@ -32,7 +32,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { FALLBACK_RECIPE, isFromGit, rewriteBinding, sourceRequest } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
-import { grantBinding, makeStateDirectories, recordGrant } from '../new-service/add.ts';
+import { grantBinding, makeStateDirectories, recordGrant, resultOf } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import { whyNotMoved } from './move.ts';
 
@@ -208,14 +208,7 @@ async function startServer(
   const operationId = risingId(machine.ids, machine.clock, 'op');
   const receipt = await engine.submit({ kind: 'up', target, ref: null, operationId, ...by });
   if (!receipt.ok) return receipt;
-  const { transaction } = receipt.value;
-  const ended = Promise.withResolvers<void>();
-  const unsubscribe = engine.subscribe((event) => {
-    if (event.event === 'outcome' && event.transaction === transaction) ended.resolve();
-  });
-  if (!(await engine.transaction(transaction))?.result) await ended.promise;
-  unsubscribe();
-  const result = (await engine.transaction(transaction))?.result;
+  const result = await resultOf(engine, receipt.value.transaction);
   return result?.outcome === 'admitted'
     ? receipt
     : refused(result?.refusal ?? refusal('provider-missing', `${target} did not start.`));

@@ -51,6 +51,7 @@ const deployments = {
   cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', 'batchCancelRequest', 'batchAnswer'),
   draftService: post('/v1/services/draft', 'Draft the files of a new service', 'serviceWishes', 'serviceDraft'),
   addService: post('/v1/services', 'Write the binding of a draft', 'addServiceRequest', 'serviceDraft'),
+  deleteService: post('/v1/services/delete', 'Undo that, if it never served', 'deleteServiceRequest', 'serviceDeleted'),
   listServers: get('/v1/targets/:target/servers', 'The database servers of an app', 'serverList'),
   addServer: post(
     '/v1/targets/:target/servers',

@@ -5,19 +5,24 @@ import { appendFile, copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { LOCALHOST_CERTIFICATE, NO_SSHD } from '@idunn/drivers/testing';
 import { uniqueUser } from '@idunn/init';
+import { needsGroups } from '../../../../tests/e2e/lib/groups.ts';
 import { NO_PODMAN, startPodman } from '../../../../tests/e2e/lib/podman.ts';
 import { type Claim, claim } from '../../proof.ts';
 import type { GuardedRequest, JobsContext, PageJobs } from './jobs.ts';
 import { downloadedServers, firstDatabase, withCommittedRecipe } from './new/databases.ts';
 import { formOf, MARKUP, type NewForm, SECRET } from './new/form.ts';
+import { deletedAfterFailure, withProcfile } from './new/procfile.ts';
 import { fromImage, withDeployKey, withToken } from './new/services.ts';
 
 const wishes = { origin: '/nonexistent' };
 const requests: readonly GuardedRequest[] = [
   { path: '/v1/services/draft', body: wishes },
   { path: '/v1/services', body: { wishes, digest: '' } },
+  { path: '/v1/services/delete', body: { target: 'ghostlight' } },
+  { path: '/v1/services/delete', body: { target: 'shop', deleteState: true }, allowed: 'nobody' },
   { path: '/v1/targets/shop/allow-root', body: {}, allowed: 'nobody' },
   { path: '/v1/targets/shop/servers', allowed: 'viewers' },
   { path: '/v1/targets/ghostlight/servers', body: { kind: 'mariadb', variables: [] } },
@@ -45,6 +50,9 @@ export const jobs: PageJobs = async (context) => {
   const [claims, skipped]: [Claim[], string[]] = [[], []];
   for (const [job, obstacle] of [
     [notifications, false],
+    [plainWebhook, false],
+    [deletedAfterFailure, needsGroups],
+    [withProcfile, needsGroups],
     [withToken, false],
     [withDeployKey, NO_SSHD],
     [fromImage, NO_PODMAN],
@@ -73,6 +81,7 @@ async function startDaemon({ fleet, scope }: JobsContext): Promise<void> {
     for (const target of [
       'shop',
       'shop-mariadb',
+      'queue',
       'wiki',
       'ledger',
       'ledger-postgres',
@@ -121,4 +130,29 @@ async function notifications({ page, fleet, scope, look, fill, press, ...form }:
   await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
   await page.getByText('Nobody is notified').waitFor();
   return claim('a channel is added, tested and removed', received === 2 && wasListed && !(await isListed()));
+}
+
+async function plainWebhook({ page, scope, look, fill, press }: NewForm): Promise<Claim> {
+  const received: string[] = [];
+  const receiver = createServer((request, response) => {
+    void json(request).then((body) => {
+      const { schema, state } = body as Record<string, string>;
+      received.push(`${schema} ${state}`);
+      response.end();
+    });
+  });
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  scope.after(async () => receiver.close().closeAllConnections());
+  await page.goto('/notifications');
+  await press('Add channel');
+  await page.getByLabel('Send to').selectOption('webhook');
+  await fill('Webhook URL', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${SECRET}`);
+  await look('webhook');
+  await press('Test and add');
+  await page.getByText('delivered').waitFor();
+  await press('Remove');
+  await page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true }).click();
+  await page.getByText('Nobody is notified').waitFor();
+  const isNotice = received.join() === 'idunn.notice/v1 opened,idunn.notice/v1 closed';
+  return claim('a plain webhook gets the documented JSON, and is removed', isNotice);
 }

@@ -125,6 +125,19 @@ export const jobs: PageJobs = async (context) => {
   await shows(laptop, 'The passkey was not accepted');
   const afterRemoval = await askAs(phone, '/v1/status');
   const history = await idunn('history', 'shop', '--json');
+  const invitation = await idunn('people', 'invite', 'ada', '--role', 'admin');
+  const ada = await openDevice(context, invitation);
+  await ada.page.goto(invitation);
+  await press(ada, 'Create a passkey');
+  await ada.page.getByRole('button', { name: 'Account of ada' }).waitFor();
+  const byPath = [];
+  for (const origin of [fleet.repository, `file://${fleet.repository}`, '~/app']) {
+    byPath.push(await askAs(ada, '/v1/services/draft', { origin }));
+    byPath.push(await askAs(ada, '/v1/services', { wishes: { origin }, digest: '' }));
+  }
+  const byAddress = await askAs(ada, '/v1/services/draft', {
+    origin: `https://127.0.0.1:${new URL(fleet.url).port}/app`,
+  });
   await idunn('dashboard', 'domain', '--remove');
   return {
     claims: [
@@ -136,6 +149,10 @@ export const jobs: PageJobs = async (context) => {
         cookies.some(({ secure, expires }) => secure && expires > 0),
       ),
       claim('a removal logs out the second device too', afterRemoval.status === 401),
+      claim(
+        'an invited admin may give a repository’s address, but no path on the server',
+        byPath.every(({ text }) => text.includes('from a path on the server')) && byAddress.text.includes('"source-'),
+      ),
       claim('the history names the person', history.includes(`person:${NAME}`)),
     ],
     requests: REQUESTS,

@@ -13,6 +13,7 @@ const KINDS = {
   telegram: ['Telegram', 'Bot token', '123456:ABC…, from @BotFather'],
   ntfy: ['ntfy (push to a phone)', 'Topic URL', 'https://ntfy.sh/TOPIC'],
   mail: ['Email', 'SMTP URL', 'smtp://USER:PASSWORD@HOST:587'],
+  webhook: ['Webhook (JSON to your own URL)', 'Webhook URL', 'https://example.org/hooks/idunn'],
   heartbeat: ['Heartbeat (a monitor that Idunn calls every minute)', 'Ping URL', 'https://hc-ping.com/…'],
 } as const;
 
@@ -46,7 +47,8 @@ export function AddChannel(props: { readonly onDone: (answer: unknown) => void; 
       {kind === 'mail' && <TextField label="Recipients" name="to" type="email" multiple required />}
       {kind === 'mail' && <TextField label="Sender (optional)" name="from" type="email" />}
       <TextField label="Name (optional)" name="name" hint="It replaces a channel of the same name." />
-      {kind !== 'heartbeat' && (
+      {kind === 'webhook' && <p>Idunn posts a JSON document when an incident opens, and when it closes.</p>}
+      {kind !== 'heartbeat' && kind !== 'webhook' && (
         <label>
           <input type="checkbox" name="deployments" /> Also announce deployments and rollbacks
         </label>

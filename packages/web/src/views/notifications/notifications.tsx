@@ -38,7 +38,7 @@ export default function Notifications() {
 
 type ChannelProps = NotifyChannels['channels'][number] & { readonly onChange: (answer: unknown) => void };
 
-function Channel({ name, kind, address, deployments, last, waiting, onChange }: ChannelProps) {
+function Channel({ name, kind, isInFleetFile, address, deployments, last, waiting, onChange }: ChannelProps) {
   const { isPending, refusal, submit } = useSubmit();
   const [isRemoving, setRemoving] = useState(false);
   const gets = kind === 'heartbeat' ? 'a call every minute' : `incidents${deployments ? ' and deployments' : ''}`;
@@ -48,7 +48,7 @@ function Channel({ name, kind, address, deployments, last, waiting, onChange }: 
       <button type="button" disabled={isPending} onClick={test}>
         {isPending ? 'Sending…' : 'Send a test'}
       </button>
-      {kind === 'webhook' || kind === 'command' ? (
+      {isInFleetFile ? (
         <span className="tag">set in fleet.toml</span>
       ) : (
         <button type="button" onClick={() => setRemoving(true)}>

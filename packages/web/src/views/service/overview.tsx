@@ -5,6 +5,7 @@ import { LastBackup } from '../backups/last-backup.tsx';
 import { Charts } from '../charts/charts.tsx';
 import { isNotUp } from '../fleet/order.ts';
 import { Jobs } from '../jobs/jobs.tsx';
+import { DeleteService } from '../new-service/delete-service.tsx';
 import { Servers } from '../servers/servers.tsx';
 import { Current, Recent, useRecent } from '../timeline/recent.tsx';
 import { Batches } from './batches.tsx';
@@ -35,6 +36,11 @@ export default function Overview(props: TabProps) {
             <Link href={`/new?again=${target}`}>correct the guess</Link>.
           </span>
         </p>
+      )}
+      {isOperator && (health === 'never-run' || isNotUp(status)) && !admitted && !site && !transaction && (
+        <div className="row">
+          <DeleteService target={target} />
+        </div>
       )}
       {current && <Current target={target} entry={current} />}
       {(admitted || site || down) && <Charts {...props} />}

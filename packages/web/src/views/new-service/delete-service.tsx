@@ -1,0 +1,30 @@
+import { useState } from 'react';
+import { useLocation } from 'wouter';
+import { post } from '../../api.ts';
+import { FormDialog } from '../../components/form.tsx';
+
+/** The daemon refuses unless the page added the service, and it has never been live. */
+export function DeleteService({ target }: { readonly target: string }) {
+  const [, navigate] = useLocation();
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button type="button" onClick={() => setOpen(true)}>
+        Delete service
+      </button>
+      {isOpen && (
+        <FormDialog
+          title={`Delete ${target}?`}
+          submitLabel="Delete"
+          confirmName={target}
+          send={() => post('/v1/services/delete', { target })}
+          onDone={() => navigate('/')}
+          onClose={() => setOpen(false)}
+        >
+          <p>Idunn deletes its settings, secrets, builds and logs. Its repository stays as it is.</p>
+          <p>A database server that was added for it keeps running, and files that it wrote stay on the server.</p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
