@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
@@ -90,4 +90,16 @@ export async function grantBinding(
     return refused(refusal('init-not-written', error instanceof Error ? error.message : String(error), { remedy }));
   }
   return ok(await context.fleet.read());
+}
+
+export async function deleteBinding(file: string, stateRoot: string | undefined): Promise<void> {
+  await rm(file);
+  if (stateRoot !== undefined) await removeEmpty(stateRoot);
+}
+
+/** Deletes no file. The empty directories that `addService` made would keep the name from being used again. */
+async function removeEmpty(directory: string): Promise<void> {
+  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
+    if (entry.isDirectory()) await removeEmpty(join(directory, entry.name));
+  await rmdir(directory).catch(() => undefined);
 }

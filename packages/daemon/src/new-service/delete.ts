@@ -1,4 +1,4 @@
-import { readdir, readFile, rm, rmdir } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import { digestBytes, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
@@ -6,7 +6,7 @@ import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { ApiReply } from '../api/serve.ts';
 import type { ServerAdditions } from '../servers/add.ts';
-import { recordGrant, resultOf } from './add.ts';
+import { deleteBinding, recordGrant, resultOf } from './add.ts';
 import { type DraftDeps, stateRootIn } from './draft.ts';
 
 type Deps = DraftDeps & Readonly<{ parts: ApiParts; additions: ServerAdditions }>;
@@ -42,16 +42,7 @@ export async function deleteService(
   const result = await resultOf(parts.engine, receipt.value.transaction);
   if (result?.refusal) return refused(result.refusal);
   await recordGrant(context, by, { kind: 'binding.deleted', subject: target, body: { digest } });
-  await rm(file);
-  const root = stateRootIn(text, file);
-  if (root !== undefined) await removeEmpty(root);
+  await deleteBinding(file, stateRootIn(text, file));
   await fleet.read();
   return ok({ schema: 'idunn.service-deleted/v1', target });
-}
-
-/** Deletes no file. The empty directories that `addService` made would keep the name from being used again. */
-async function removeEmpty(directory: string): Promise<void> {
-  for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
-    if (entry.isDirectory()) await removeEmpty(join(directory, entry.name));
-  await rmdir(directory).catch(() => undefined);
 }

@@ -8,6 +8,7 @@ import {
   filesOf,
   namesServer,
   type Proposal,
+  proposeAlone,
   quoted,
   RECIPE,
   stateRootOf,
@@ -17,7 +18,7 @@ import {
 } from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
-import { proposeAlone, tasksOf } from './tasks.ts';
+import { tasksOf } from './tasks.ts';
 import { withVariables } from './variables.ts';
 
 export interface Examination {

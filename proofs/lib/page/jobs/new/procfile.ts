@@ -10,7 +10,7 @@ const OPEN =
 /** Answers with the rows that its migration and its worker wrote. */
 const QUEUE = {
   Procfile: 'web: python3 app.py\nrelease: python3 migrate.py\nworker: python3 worker.py\n',
-  'migrate.py': `${OPEN}db.executescript("create table if not exists ran (who); insert into ran values ('migration')")\n`,
+  'migrate.py': `${OPEN}db.executescript("create table if not exists ran as select 'migration' as who")\n`,
   'worker.py': `${OPEN}db.execute("insert into ran values ('worker')")\nimport signal\nsignal.pause()\n`,
   'app.py': `${OPEN}import http.server
 class Handler(http.server.BaseHTTPRequestHandler):

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Facts } from '@idunn/init';
-import { proposeAlone } from './tasks.ts';
+import type { Facts } from '../facts.ts';
+import { proposeAlone } from './alone.ts';
 
 function proposed(files: Record<string, string>) {
   const facts: Facts = {
