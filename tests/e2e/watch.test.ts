@@ -103,3 +103,35 @@ test('a password that is set during the watch neither ends it nor is lost in its
   );
   assert.deepEqual([after?.admitted?.revision, (await fetch(url)).status], [good?.revision, 401]);
 });
+
+test('the requests that fail during a restore are not blamed on the deployment before it', async (t) => {
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  await addNotes(fleet);
+  await appendFile(join(fleet.directory, 'bindings/notes.toml'), '\n[watch]\nroll_back = true\n');
+  const status = async () => {
+    const answer = await fleet.client.status('notes');
+    return answer.ok ? answer.value.targets[0] : undefined;
+  };
+  await fleet.up('notes');
+  const { url = '' } = (await status()) ?? assert.fail();
+  let visits = 0;
+  const visit = async () => (await fetch(url, { headers: { 'x-forwarded-for': `203.0.113.${++visits % 9}` } })).text();
+  for (let at = 0; at < 30; at++) await visit();
+  await fleet.commit({ 'notes/README': 'Nothing else changes.\n' });
+  await fleet.up('notes');
+  const watched = await until(status, (seen) => seen?.watch?.state === 'watching');
+  assert.equal((await fleet.idunn('backup', 'notes')).code, 0);
+  const [restored, after] = await Promise.all([
+    fleet.idunn('restore', 'notes', '--latest'),
+    until(
+      () => Promise.all(Array.from({ length: 9 }, visit)).then(status),
+      (seen) => seen?.watch?.state !== 'watching',
+    ),
+  ]);
+  assert.equal(restored.code, 0, restored.err);
+  assert.deepEqual(
+    [after?.watch?.because, (await status())?.admitted?.revision],
+    ['requests failed while its data was restored', watched?.admitted?.revision],
+  );
+});

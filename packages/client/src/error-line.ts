@@ -19,6 +19,10 @@ export function outputIn({ reason, detail }: Failure): string[] {
   return [...quoted, ...outputOf(detail)].map(String);
 }
 
+/** A refusal's reason without the output that it quotes. */
+export const withoutOutput = (reason: string): string =>
+  reason.replaceAll(/\n {2}\|(?: .*)?/g, '').replace(/; its last lines:$/, '.');
+
 /** The line of the program's output that most likely says what went wrong. */
 export function errorLineOf(failure: Failure): string | undefined {
   const lines = outputIn(failure);

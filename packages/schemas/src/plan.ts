@@ -174,6 +174,8 @@ export const plan = z.object({
       refusal: refusal.nullable(),
     }),
   ),
+  /** The first line of the commit's message. Set only in a preview. */
+  commitSubject: z.exactOptional(z.string()),
   /** How the plan differs from the admitted release. Set only in a preview, and not part of the recorded plan. */
   difference: z.exactOptional(
     z.object({

@@ -70,6 +70,8 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentS
     return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
   if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };
   if (name !== 'switch' || result === null || result.requests.measured === false) return {};
+  // The counts begin with the switch, so they lack what failed before an automatic restart.
+  if (tx.kind === 'continuity' && result.requests.failed === 0) return {};
   return { facts: requestFacts(target, result), ...(result.requests.failed > 0 && { state: 'warned' }) };
 }
 

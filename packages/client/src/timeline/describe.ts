@@ -93,6 +93,7 @@ export const nameOfActor = (actor: string): string =>
 /** Names people and shortens commits in a message of the daemon. An id stays only in a command, which needs it. */
 export const withoutIds = (message: string): string =>
   withoutLaunchIds(message)
+    .replaceAll('a copy of the state', 'a copy of the data')
     .replaceAll(/ \(tx-[0-9a-f]{8,}\)/g, '')
     .replaceAll(/(?<=^|\s)(?<!idunn [a-z]+ )tx-[0-9a-f]{8,}(?![\w-])/g, (_, at) => `${at ? 'an' : 'An'} operation`)
     .replaceAll(/(?<=\b(?:by|of) )(?:user|login|person):[\w.-]+(?:\/page(?::[\w.-]+)?)?/g, nameOfActor)
@@ -171,13 +172,15 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const { refusal, requests, outcome } = result;
   if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(withoutIds(refusal.reason)) };
   const replay = replayIn(bodies.map((body) => text(body['note'])));
-  const { held, failed } = requests.measured === false ? { held: 0, failed: 0 } : requests;
+  // The counts begin with the switch, so they lack what failed before an automatic restart.
+  const isCounted = requests.measured !== false && (first.kind === 'command.accepted' || requests.failed > 0);
+  const { held, failed } = isCounted ? requests : { held: 0, failed: 0 };
   const broken = replay?.failed ? `, of which ${replay.failed} failed` : '';
   const facts = [
     file !== undefined && `from ${text(file).split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
     replay && `tried on a copy with ${plural(replay.tried, 'real request')}${broken}`,
-    held + failed > 0 && `${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
+    held + failed > 0 && `at the switch ${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
   ];
   return {
     ...heading,

@@ -10,7 +10,13 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const upcoming = parts.upcomingOf?.(plan) ?? [];
     const warnings = parts.warningsOf?.(plan) ?? [];
     const lists = { ...(upcoming.length > 0 && { upcoming }), ...(warnings.length > 0 && { warnings }) };
-    return { ...(await parts.compared(plan)), ...(waits && { waits }), ...lists };
+    const commitSubject = parts.subjectOf?.(plan.target, plan.source.commit);
+    return {
+      ...(await parts.compared(plan)),
+      ...(waits && { waits }),
+      ...(commitSubject && { commitSubject }),
+      ...lists,
+    };
   }
 
   const serve = serving(server, parts);

@@ -52,7 +52,9 @@ export async function applyEdit(
   const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
   const { plan, atWork } = await readLive(deps, target);
   if (deploys && atWork !== undefined) {
-    return refused(refusal('deployment-under-way', `Another command is at work on ${target}; nothing was changed.`));
+    return refused(
+      refusal('deployment-under-way', `Another change of ${target} is still running; nothing was changed.`),
+    );
   }
   const atMs = machine.clock.wallMs();
   const written = await rewriteBinding(bound, text);

@@ -17,7 +17,9 @@ export async function send(to: ChannelAddress, message: Message, nowMs: number, 
   const method = body === null ? 'GET' : 'POST';
   const options = { method, headers: { ...headers, 'user-agent': 'Idunn' }, agent: false, signal };
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve).on('error', reject).end(body);
+    (url.protocol === 'https:' ? requestHttps : requestHttp)(url, options, resolve)
+      .on('error', (error) => reject(explained(error)))
+      .end(body);
   });
   let text = '';
   for await (const chunk of answer.setEncoding('utf8')) {
@@ -26,6 +28,9 @@ export async function send(to: ChannelAddress, message: Message, nowMs: number, 
   }
   return judgeAnswer(to, { status: answer.statusCode ?? 0, headers: answer.headers, body: text }, nowMs);
 }
+
+const explained = (error: NodeJS.ErrnoException): Error =>
+  error.code === 'EPROTO' ? new Error('the server does not speak https; if it speaks http, begin with http://') : error;
 
 async function sendMail({ url: address, to, from }: ChannelAddress, message: Message, signal: AbortSignal) {
   const { createTransport } = await import('nodemailer');

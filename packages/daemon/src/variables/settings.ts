@@ -4,7 +4,7 @@ import { SECRET_NAME } from '@idunn/kernel/text';
 import {
   type Binding,
   type BoundVariable,
-  isAlwaysGiven,
+  givenVariables,
   type Plan,
   slotsOfVariable,
   type WrittenVariable,
@@ -30,10 +30,11 @@ export function listVariables(
     (served?.launch.secrets ?? []).flatMap(({ name, variables = [] }) => variables.map((one) => [one, name] as const)),
   );
   const plain = new Map(Object.entries(served?.launch.environment ?? {}));
+  const given = givenVariables([], binding);
   const stateOf = (name: string, bound: BoundVariable): VariableList['variables'][number]['state'] => {
     const [setting, running] = [settingOf(bound), plain.get(name)];
     if (served === null) return 'pending';
-    if (running === undefined && !secrets.has(name)) return isAlwaysGiven(bound) ? 'pending' : 'not-asked';
+    if (running === undefined && !secrets.has(name)) return given.includes(name) ? 'pending' : 'not-asked';
     // A value with placeholders is not compared, because the plan holds it already expanded.
     const isSame =
       setting?.kind === 'secret'

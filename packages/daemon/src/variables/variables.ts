@@ -79,7 +79,7 @@ export function variableParts(
     const { served, atWork } = await standingOf(target);
     // Redeploying the current commit after a running deployment would undo that deployment.
     if (request.deploys === true && atWork !== undefined) {
-      return refused(refusal('deployment-under-way', `${atWork} is at work on ${target}; nothing was changed.`));
+      return refused(refusal('deployment-under-way', `${atWork} of ${target} is still running; nothing was changed.`));
     }
     const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
     const declined = logins.length === 0 ? null : await withOwnDatabase(context, bound.value);

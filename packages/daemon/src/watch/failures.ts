@@ -1,5 +1,5 @@
 import { type EngineApi, type EngineEvent, recordsOf } from '@idunn/authority';
-import { errorLineOf } from '@idunn/client/words';
+import { errorLineOf, withoutOutput } from '@idunn/client/words';
 import { type RecordStore, type Timers, Turns } from '@idunn/kernel';
 import { FAILURE_KIND, type FailureRecord, keyIn } from './record.ts';
 
@@ -73,7 +73,7 @@ export class UnseenFailures {
       if (tx === null || !['deploy', 'rollback'].includes(tx.kind) || tx.actor === 'watch') return;
       const revision = await this.#deps.triedCommit?.(transaction);
       const commit = revision === undefined ? '' : ` of commit ${revision.slice(0, 12)}`;
-      const reason = refusal?.reason.slice(0, REASON_CHARACTERS) ?? outcome;
+      const reason = withoutOutput(refusal?.reason ?? outcome).slice(0, REASON_CHARACTERS);
       const last = refusal && errorLineOf(refusal)?.slice(0, REASON_CHARACTERS);
       const printed = last ? ` It printed: ${last}` : '';
       const detail = `The deployment${commit} by ${tx.actor} failed (${transaction}): ${reason}${printed}`;

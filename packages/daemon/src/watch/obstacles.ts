@@ -8,6 +8,8 @@ export interface Circumstances extends Status {
   readonly incidents: readonly string[];
   /** Why the state's stores could not be read just now, or `null`. */
   readonly storeDown: string | null;
+  /** A restore is running, or has run since the deployment. */
+  readonly hadRestore?: boolean;
 }
 
 const OUTAGES: Readonly<Record<string, string>> = {
@@ -17,7 +19,9 @@ const OUTAGES: Readonly<Record<string, string>> = {
 };
 
 /** Another cause of errors than the new version, or `null`. */
-export function otherCause({ maintenance, dependencies = [], incidents, storeDown }: Circumstances): string | null {
+export function otherCause(circumstances: Circumstances): string | null {
+  const { maintenance, dependencies = [], incidents, storeDown, hadRestore } = circumstances;
+  if (hadRestore) return 'its data was restored';
   if (maintenance !== undefined) return 'maintenance mode is on';
   if (storeDown !== null) return `its data could not be read: ${storeDown.replace(/\.$/, '')}`;
   if (dependencies.some(({ ready }) => !ready)) return 'a service that it needs is not ready';

@@ -132,8 +132,13 @@ test('without traffic before, after, or after a suspicion, the word is not judge
   assert.match(because(), /^8 of 8 .* too few requests followed/);
 });
 
-test('an outage of the store, a dependency or the disk is not blamed on the version', async () => {
-  const outages = [{ storeDown: 'refused' }, { dependencies: [{ ready: false }] }, { incidents: ['disk-full'] }];
+test('an outage of the store, a dependency or the disk, or a restore, is not blamed on the version', async () => {
+  const outages = [
+    { storeDown: 'refused' },
+    { dependencies: [{ ready: false }] },
+    { incidents: ['disk-full'] },
+    { hadRestore: true },
+  ];
   for (const outage of outages) {
     const { seen, pass } = bench();
     await pass(1, 5, 500);

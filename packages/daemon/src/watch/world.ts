@@ -58,7 +58,11 @@ export function worldOf(
     async circumstances() {
       const open = engine.incidents().filter(({ subject }) => subject === target || subject === WHOLE_FLEET);
       const down = await storeDown().catch(messageOf);
-      return { ...(await status()), incidents: open.map(({ code }) => code), storeDown: down };
+      // The status comes first, so that a restore which ends in between shows in the record.
+      const now = await status();
+      const restoredMs = (await readRecord(store, 'target', target))?.restoredAt?.wallMs ?? 0;
+      const hadRestore = now?.transaction?.kind === 'restore' || restoredMs > Date.parse(shown.since);
+      return { ...now, incidents: open.map(({ code }) => code), storeDown: down, hadRestore };
     },
     async wayBack() {
       return {

@@ -2,7 +2,7 @@ import { entries, systemRetryable, userFinal } from './entry.ts';
 
 export const operatingErrors = entries({
   'deployment-failed': userFinal({
-    reason: 'A deployment failed while nobody was following it.',
+    reason: 'A deployment that no terminal followed has failed.',
     remedy: 'Run idunn inspect SERVICE to see why. The incident closes when a deployment succeeds.',
   }),
   'deployment-rolled-back': userFinal({

@@ -1,7 +1,9 @@
 import { short } from '@idunn/client/words';
 
 export type Action =
-  | { readonly kind: 'up' | 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
+  /** `start` is the commit that served before the service was taken down. */
+  | { readonly kind: 'up'; readonly target: string; readonly start?: string }
+  | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
   /** `to` is a release; without it, the previous one. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
@@ -30,7 +32,7 @@ const LABELS = {
   maintenance: 'Start maintenance',
   'end-maintenance': 'End maintenance',
   cancel: 'Cancel',
-  expire: 'Expire',
+  expire: 'Stop waiting',
   pause: 'Pause',
   resume: 'Resume',
   advance: 'Advance',
@@ -43,10 +45,11 @@ const LABELS = {
   'end-drain': 'End drain',
   move: 'Move',
   freeze: 'Freeze deployments',
-  hold: 'Hold restarts',
+  hold: 'Hold automatic restarts',
 };
 
 export function labelOf(action: Action): string {
+  if ('start' in action) return 'Start';
   if (!('verb' in action)) return LABELS[action.kind];
   if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;
   return LABELS[action.kind];

@@ -3,6 +3,8 @@ import { backupText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
 import { traitsOf } from '@idunn/schemas/traits';
 
+export const RERUNS_MIGRATION = 'With new settings, the app’s migration command runs again, as in a deployment.';
+
 /** Describes how the handover affects clients. */
 export function handoverOf(plan: AnyPlanAnswer): string {
   if (plan.schema !== 'idunn.plan/v1') return 'The new files replace the old ones at once.';

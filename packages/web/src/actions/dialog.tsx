@@ -3,12 +3,13 @@ import type { BatchAnswer, OperationReceiptAnswer, RefusalAnswer, StopChangeAnsw
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../api.ts';
-import { Command, newOperationId, UNCERTAIN } from '../components/form.tsx';
+import { newOperationId, SameCommand, UNCERTAIN } from '../components/form.tsx';
 import { Prose, Refusal } from '../components/index.ts';
+import { forgetSeenOutcomes } from '../components/tasks.ts';
 import { useIsStale } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import { type Action, labelOf, scopeOf, subjectOf } from './action.ts';
-import { commandLine, completed, type Order } from './orders.ts';
+import { completed, type Order } from './orders.ts';
 
 const REASON_LIMIT = 500;
 
@@ -37,6 +38,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
   const [uncertain, setUncertain] = useState<Order | null>(null);
   const [note, setNote] = useState<string | null>(null);
   useEffect(() => dialog.current?.showModal(), []);
+  useEffect(forgetSeenOutcomes, []);
 
   const target = action.target ?? undefined;
   // A batch touches other services.
@@ -86,7 +88,7 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
             onChange={(event) => setReason(event.target.value)}
           />
         </label>
-        {request && <Command text={commandLine(request.words)} />}
+        {request && <SameCommand words={request.words} />}
         {refusal && <Refusal refusal={refusal} />}
         {uncertain && <p>Idunn may have taken the request. Asking again is safe: it never runs twice.</p>}
         {note && (

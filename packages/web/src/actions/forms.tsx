@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { Ago } from '../components/index.ts';
 import { useTarget, useTargets } from '../live/index.ts';
 import type { ActionOf } from './action.ts';
+import { RERUNS_MIGRATION } from './consequences.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { Life } from './life.tsx';
 import { Drain, Move } from './moves.tsx';
@@ -14,8 +15,8 @@ import { Steer } from './steer.tsx';
 const REPLICAS_LIMIT = 1_000;
 
 const EFFECTS = {
-  restart: 'Starts the live version again, with the settings and secrets as they are now. Nothing is built.',
-  down: 'Finishes the open requests and stops the service. Its data is kept. It stays down until the next deployment.',
+  restart: `Starts the live version again, and builds nothing. Settings that changed go live. ${RERUNS_MIGRATION}`,
+  down: 'Finishes the open requests and stops the service. Its data is kept. It stays down until you start it.',
   maintenance: 'Visitors get a maintenance page with status 503. The app and its workers keep running.',
   'end-maintenance': 'Visitors reach the app again.',
   cancel: 'Cancels the command, and the live version keeps serving. Once the switch has begun, it is too late.',

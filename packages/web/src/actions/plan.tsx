@@ -5,7 +5,7 @@ import { Ago, Digest, Duration, durationText, Refusal } from '../components/inde
 import { handoverOf, stateChanges } from './consequences.ts';
 import { Difference } from './difference.tsx';
 
-const STATE_CHANGES = 'The old version stops before the migration. Nothing answers until the new one is healthy.';
+const STATE_CHANGES = 'The old version stops before the migration. Requests wait until the new one is healthy.';
 
 interface PlanProps {
   readonly plan: AnyPlanAnswer;
@@ -27,7 +27,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
       <dl className="facts">
         <dt>Commit</dt>
         <dd>
-          <Digest value={source.commit} length={12} /> <span className="muted">from {source.origin}</span>
+          <Digest value={source.commit} /> {plan.commitSubject} <span className="muted">from {source.origin}</span>
         </dd>
         <dt>Build</dt>
         <dd>

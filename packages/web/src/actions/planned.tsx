@@ -2,16 +2,21 @@ import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
 import { commitText } from '@idunn/client/timeline';
 import { isInStages } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
+import { Link } from 'wouter';
 import { post, useAnswer } from '../api.ts';
 import { Command } from '../components/form.tsx';
 import { dateTimeText, Refusal } from '../components/index.ts';
 import { useTarget } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
+import { serviceLink } from '../views/service/bits.tsx';
+import { withoutColours } from '../views/timeline/bits.tsx';
 import { useTimeline } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
+
+const LINES_SEARCHED = 30;
 
 /** The plan for exactly this `body` and `turn`, never an earlier one. `null` while it loads. */
 function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | null {
@@ -53,8 +58,9 @@ export function Ahead({ target, isFrozen = true, isDown = false }: AheadProps) {
 export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const { target } = action;
   const may = mayOperate(useSession(), target);
-  const [typed, setTyped] = useState('');
-  const [{ ref, turn }, setAsked] = useState({ ref: '', turn: 0 });
+  const [typed, setTyped] = useState(action.start ?? '');
+  const [{ ref, turn }, setAsked] = useState({ ref: typed, turn: 0 });
+  const { entries } = useTimeline(target, '', LINES_SEARCHED);
   const [noCache, setNoCache] = useState(false);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan', may && { target, ref: ref || null }, turn);
   const plan = planned?.ok ? planned.value : null;
@@ -69,13 +75,22 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const refused = [planned, ordered].find((answer) => answer?.ok === false);
   const needsFiles = plan?.prebuilt !== undefined && !plan.source.authorization?.build;
   const isShown = plan !== null && (!isTied || batch !== null);
+  const earlier = entries?.find(
+    (one) => one.commit === plan?.source.commit && !one.isOfSettings && one.tone !== 'plain',
+  );
   const order =
     isShown && !needsFiles && typed.trim() === ref
       ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache)
       : null;
   return (
     <Dialog action={action} order={order} onClose={onClose}>
+      {plan && earlier?.tone === 'bad' && (
+        <p className="notice bad">
+          This commit failed {dateTimeText(earlier.at)}: {withoutColours(earlier.detail ?? earlier.title)}
+        </p>
+      )}
       <form
+        hidden={action.start !== undefined}
         className="row ref"
         onSubmit={(event) => {
           event.preventDefault();
@@ -86,7 +101,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
         <input
           id="ref"
           value={typed}
-          placeholder="the newest commit, or a full commit id"
+          placeholder="the newest"
           spellCheck={false}
           onChange={(event) => setTyped(event.target.value)}
         />
@@ -118,8 +133,9 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   );
 }
 
-const ROLES = { admitted: 'live now', down: 'served last', previous: 'previous', earlier: '' } as const;
-const LINES_SEARCHED = 30;
+type Release = Releases['releases'][number];
+
+const ROLES = { admitted: 'live now', down: 'served last', previous: 'served before', earlier: '' } as const;
 
 export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const { target } = action;
@@ -130,12 +146,15 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const listed = useAnswer<Releases>(`/v1/targets/${target}/releases`);
   const releases = listed?.ok ? listed.value.releases : [];
   const { entries } = useTimeline(target, '', LINES_SEARCHED);
-  const labelOf = ({ commit, image, role, admittedAt, reason }: Releases['releases'][number]): string => {
-    const code = image ?? commitText(entries?.find((one) => one.commit === commit) ?? { commit });
-    return [code, ROLES[role], dateTimeText(admittedAt), reason].filter(Boolean).join(' · ');
+  const codeOf = ({ commit, image }: Release): string =>
+    image ?? commitText(entries?.find((one) => one.commit === commit) ?? { commit });
+  const factsOf = ({ role, admittedAt, reason, transaction }: Release): string => {
+    const isOfSettings = entries?.some((one) => one.transaction === transaction && one.isOfSettings);
+    return [ROLES[role], isOfSettings && 'new settings', dateTimeText(admittedAt), reason].filter(Boolean).join(' · ');
   };
   const [chosen, choose] = useState(action.to);
   const to = chosen ?? (mustChoose ? undefined : releases.find(({ role }) => role === 'previous')?.release);
+  const wanted = releases.find(({ release }) => release === to);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan/rollback', may && to !== undefined && { target, to });
   const refused = [listed, planned].find((answer) => answer?.ok === false);
   const none =
@@ -155,17 +174,27 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
           {to === undefined && <option value="">Choose one</option>}
           {releases.map((one) => (
             <option key={one.release} value={one.release}>
-              {labelOf(one)}
+              {codeOf(one)} · {factsOf(one)}
             </option>
           ))}
         </select>
       </label>
+      {wanted && <small className="muted sentence">{factsOf(wanted)}</small>}
       {refused && <Refusal refusal={refused.refusal} />}
       {listed?.ok && to === undefined && <p className="notice">{why}</p>}
       {may && !refused && planned === null && (listed === null || to !== undefined) && <Planning />}
       {planned?.ok && (
         <>
           <Plan plan={planned.value} isRollback />
+          {wanted && planned.value.schema === 'idunn.plan/v1' && planned.value.state && (
+            <p>
+              Migrations of later versions stay in the data. If this version cannot work with them,{' '}
+              <Link href={serviceLink(target, { transaction: wanted.transaction })} onClick={onClose}>
+                go back to its code and data
+              </Link>
+              .
+            </p>
+          )}
           <p className="muted">The next deployment takes the newest commit again, so revert or fix the cause first.</p>
         </>
       )}

@@ -1,33 +1,21 @@
-import type { Answer, OperationReceiptAnswer, RefusalAnswer, TransactionAnswer } from '@idunn/client';
-import { useSyncExternalStore } from 'react';
+import type { Answer, OperationReceiptAnswer, TransactionAnswer } from '@idunn/client';
+import { useEffect } from 'react';
 import { get, post } from '../api.ts';
 import { after } from '../clock.ts';
 import { newOperationId, UNCERTAIN } from '../components/form.tsx';
 import { Refusal } from '../components/index.ts';
+import { markSeen, showTask, type TaskState } from '../components/tasks.ts';
+
+export { type TaskState, useTask } from '../components/tasks.ts';
 
 const LOOK_AGAIN_MS = 400;
 const SEND_ATTEMPTS = 25;
 
-/** Where a job of several requests stands. Its tone is `info` while it runs. */
-export interface TaskState {
-  readonly tone: 'info' | 'good' | 'warn' | 'bad';
-  readonly text: string;
-  readonly refusal?: RefusalAnswer;
-}
 export type ReportProgress = (text: string) => void;
-
-const tasks = new Map<string, TaskState>();
-const readers = new Set<() => void>();
-const subscribe = (reader: () => void) => (readers.add(reader), () => void readers.delete(reader));
-
-export const useTask = (key: string): TaskState | undefined => useSyncExternalStore(subscribe, () => tasks.get(key));
 
 /** A task outlives its view, but not the page. So the browser asks before it closes the page. */
 export function startTask(key: string, work: (report: ReportProgress) => Promise<TaskState>): void {
-  const show = (task: TaskState): void => {
-    tasks.set(key, task);
-    for (const reader of readers) reader();
-  };
+  const show = (task: TaskState): void => showTask(key, task);
   const running = new AbortController();
   addEventListener('beforeunload', (event) => event.preventDefault(), { signal: running.signal });
   void work((text) => show({ tone: 'info', text }))
@@ -35,13 +23,16 @@ export function startTask(key: string, work: (report: ReportProgress) => Promise
     .then(show);
 }
 
-export const TaskNotice = ({ task }: { readonly task: TaskState | undefined }) =>
-  task && (
+export function TaskNotice({ task }: { readonly task: TaskState | undefined }) {
+  useEffect(() => markSeen(task), [task]);
+  if (task === undefined) return null;
+  return (
     <div className="stack" role="status">
       <p className={`notice ${task.tone}`}>{task.text}</p>
       {task.refusal && <Refusal refusal={task.refusal} />}
     </div>
   );
+}
 
 const pause = (): Promise<void> => new Promise((resolve) => void after(LOOK_AGAIN_MS, resolve));
 

@@ -4,6 +4,7 @@ import { commandLine, operationIdAt } from '../actions/orders.ts';
 import { now } from '../clock.ts';
 import { Copy } from './copy.tsx';
 import { Refusal } from './refusal.tsx';
+import { forgetSeenOutcomes } from './tasks.ts';
 
 export const newOperationId = (): string => operationIdAt(now(), crypto.getRandomValues(new Uint8Array(16)));
 
@@ -71,6 +72,13 @@ export const Command = ({ text, label = 'the command' }: { readonly text: string
   </div>
 );
 
+/** The command that does the same as a dialog. A phone has no room and no use for it. */
+export const SameCommand = ({ words }: { readonly words: readonly string[] }) => (
+  <div className="wide-only">
+    <Command text={commandLine(words)} />
+  </div>
+);
+
 interface FormDialogProps<T> {
   readonly title: string;
   readonly submitLabel: string;
@@ -99,6 +107,7 @@ export function FormDialog<T>(props: FormDialogProps<T>) {
   const [typed, setTyped] = useState('');
   const { isPending, refusal, submit } = useSubmit();
   useEffect(() => dialog.current?.showModal(), []);
+  useEffect(forgetSeenOutcomes, []);
 
   async function onSubmit(event: FormEvent<HTMLFormElement>): Promise<void> {
     event.preventDefault();
@@ -120,7 +129,7 @@ export function FormDialog<T>(props: FormDialogProps<T>) {
             <input value={typed} autoCapitalize="none" onChange={(event) => setTyped(event.target.value)} />
           </Field>
         )}
-        {command && <Command text={commandLine(command)} />}
+        {command && <SameCommand words={command} />}
         {refusal && <Refusal refusal={refusal} />}
         <div className="row answers">
           <button type="button" onClick={() => dialog.current?.close()}>

@@ -1,8 +1,9 @@
 import './shell.css';
-import { type ReactNode, Suspense, useEffect, useRef } from 'react';
-import { Link, Route, Switch, useLocation, useRoute } from 'wouter';
+import { type ReactNode, Suspense, useEffect, useLayoutEffect, useRef } from 'react';
+import { Link, Route, Switch, useLocation, useRoute, useSearchParams } from 'wouter';
 import { ActionHost } from '../actions/action-button.tsx';
 import { Ago, clockText, Prose } from '../components/index.ts';
+import { forgetSeenOutcomes } from '../components/tasks.ts';
 import { followFleet, useConnection, useFleet } from '../live/index.ts';
 import { Boundary } from './boundary.tsx';
 import { Sidebar } from './sidebar.tsx';
@@ -18,6 +19,9 @@ export function Shell({ account }: { readonly account?: ReactNode }) {
   const trouble = useTab(service?.target ?? VIEWS.find((view) => view.path === path)?.title ?? 'Not found');
   const main = useRef<HTMLElement>(null);
   const shown = useRef(path);
+  const [query] = useSearchParams();
+  // Before the new view's effects, which mark what it shows as seen.
+  useLayoutEffect(forgetSeenOutcomes, [path, query.get('tab')]);
   useEffect(() => {
     const following = new AbortController();
     followFleet(following.signal);

@@ -149,6 +149,20 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await idunn('freeze', 'clear', 'shop');
   await entryOf('Rolled back to').getByText('switch passed').waitFor();
   const afterCode = await orders();
+  await page.locator('summary', { hasText: 'More' }).click();
+  await page.getByRole('button', { name: 'Take down' }).click();
+  await dialog.getByRole('button', { name: 'Take down' }).click();
+  const start = page.getByRole('button', { name: 'Start', exact: true });
+  await start.waitFor();
+  const lingers = await page.getByText('To undo this').count();
+  await page.getByRole('button', { name: 'Deploy', exact: true }).click();
+  const warning = await dialog.getByText(/^This commit failed/).innerText();
+  await look('failed-before', tab);
+  await dialog.getByRole('button', { name: 'Close' }).click();
+  await start.click();
+  await dialog.getByRole('button', { name: 'Start', exact: true }).click();
+  await page.getByRole('button', { name: 'Restart', exact: true }).waitFor();
+  const afterStart = await orders();
   await page.goto('/activity');
   await entryOf('Restored a backup').waitFor();
   const all = await page.getByRole('region', { name: 'Timeline' }).innerText();
@@ -169,6 +183,9 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     },
     { holds: afterCode === 'version 2, orders 2', says: `going back to code keeps the data: ${afterCode}` },
     { holds: /^CURRENCY\s+EUR\s+not set$/.test(reverted), says: 'a rollback names the variables that go back' },
+    { holds: afterStart === afterCode, says: `Start brings back what was taken down: ${afterStart}` },
+    { holds: warning.endsWith(MARKUP), says: 'Deploy warns of a commit that failed before' },
+    { holds: lingers === 0, says: 'the advice to undo a restore goes with the next change' },
     { holds: afterData === 'version 1, orders 1', says: `going back to code and data returns both: ${afterData}` },
     { holds: wentLive === deployedAt, says: 'a change of settings keeps the time at which the commit went live' },
     { holds: planted === 0, says: 'subjects, reasons and errors stay text' },

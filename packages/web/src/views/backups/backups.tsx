@@ -1,4 +1,5 @@
 import type { BackupAnswer, BackupTrial } from '@idunn/client';
+import { commitText } from '@idunn/client/timeline';
 import { bytes } from '@idunn/client/words';
 import { useState } from 'react';
 import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
@@ -11,10 +12,12 @@ import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { scheduleText } from '../jobs/schedule.ts';
 import type { TabProps } from '../service/bits.tsx';
+import { useTimeline } from '../timeline/deployments.ts';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
 import { idOf } from './restore.ts';
 import { backupTask, RestoreDialog } from './restore-dialog.tsx';
 
+const LINES_SEARCHED = 30;
 const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   manual: 'On request',
   scheduled: 'Scheduled',
@@ -52,6 +55,9 @@ export default function Backups(props: TabProps) {
   const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
   const mayChange = mayOperate(useSession(), target);
+  const { entries } = useTimeline(target, props.version, LINES_SEARCHED);
+  const codeOf = ({ revision: commit }: BackupAnswer): string =>
+    commitText(entries?.find((one) => one.commit === commit) ?? { commit });
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const { schedule, unreadable } = listed.value;
   const button = (label: string, className: string, act: () => void) =>
@@ -95,12 +101,17 @@ export default function Backups(props: TabProps) {
         )}
       </Section>
       {own.length > 0 && (
-        <Table head={['When', 'Why', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}>
+        <Table
+          head={['When', 'Why', 'Code', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}
+        >
           {own.map((one) => (
             <tr key={one.file}>
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
+              </td>
+              <td className="clipped" data-label="Code:">
+                {codeOf(one)}
               </td>
               <td>{bytes(one.bytes)}</td>
               <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>

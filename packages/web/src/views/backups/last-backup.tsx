@@ -54,7 +54,7 @@ function BackupFacts(props: TabProps) {
     'Off-site copy': newest && listed.ok && offsiteText(newest, listed.value),
     'Restore test': (
       <>
-        <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of another backup)'}
+        <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of an older backup)'}
       </>
     ),
     Next: nextAt ? <Ago at={nextAt} /> : 'not scheduled',

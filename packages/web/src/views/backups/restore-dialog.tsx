@@ -30,7 +30,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
       <p className="notice bad" ref={shown}>
         <span>
           {target} loses everything that it has stored since {dateTimeText(takenAt)} (<Ago at={takenAt} />
-          ). {admitted && 'It stops while the data is replaced.'}
+          ). {admitted && 'Visitors get status 503 while the data is replaced.'}
         </span>
       </p>
       <p>Idunn first keeps the present data as a backup “Before a restore”. Restore that one to undo this.</p>

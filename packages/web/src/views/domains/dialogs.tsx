@@ -1,5 +1,6 @@
 import type { DomainList, RouteChange } from '@idunn/client';
 import { useState } from 'react';
+import { RERUNS_MIGRATION } from '../../actions/consequences.ts';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 
@@ -11,7 +12,7 @@ interface Props {
 
 const change = (target: string, what: string, body: object) => post<RouteChange>(`/v1/targets/${target}/${what}`, body);
 
-const RESTARTS = <p className="muted">Idunn restarts the app to apply this, and builds nothing.</p>;
+const RESTARTS = <p className="muted">Idunn restarts the app to apply this, and builds nothing. {RERUNS_MIGRATION}</p>;
 
 export function AddDomain({ list: { target, hasAuthority, dnsRecord }, ...events }: Props) {
   const [name, setName] = useState('');

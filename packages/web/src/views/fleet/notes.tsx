@@ -145,7 +145,8 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
-    add({ title, text: down.reason, children: deploy });
+    const start = down.revision && <ActionButton action={{ kind: 'up', target, start: down.revision }} small />;
+    add({ title, text: down.reason, children: start || deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   else if (isNotUp(status) && !first) {
     add({ tone: 'bad', title: 'Not up:', text: 'no deployment got through. Open it to see why.', children: deploy });

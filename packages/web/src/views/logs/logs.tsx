@@ -105,7 +105,7 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
         )}
       </form>
       {!isSearch && !isAccess && (
-        <p className="muted">This is the newest start. A search covers earlier deployments too.</p>
+        <p className="muted">These lines are since the app last started. A search covers earlier deployments too.</p>
       )}
       <LogView key={address.toString()} target={target} label={`Log of ${target}`} isAccess={isAccess} query={query} />
     </section>

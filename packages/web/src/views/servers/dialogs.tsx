@@ -31,7 +31,7 @@ export function AddDatabase({ app, ...props }: ServerDialogProps & { readonly on
         label="Variable (optional)"
         name="variables"
         placeholder={PRODUCTS[kind]?.variable}
-        hint="Where the app reads the URL. For single parts, list names such as DB_HOST, DB_PASSWORD."
+        hint="Where the app reads the URL. If it has no URL, list its names, such as DB_HOST, DB_PASSWORD."
       />
       <p className="muted">
         It starts empty, with a generated password, and only this machine can reach it. The first download may take a

@@ -51,9 +51,11 @@ export function Heading({ status, version }: TabProps) {
 
 function Actions({ status }: { readonly status: TargetStatus }) {
   const { target, admitted, static: site, down, incidents } = status;
+  const start = down?.left ? undefined : down?.revision;
   return (
     <div className="row actions">
-      <ActionButton action={{ kind: 'up', target }} primary />
+      {start && <ActionButton action={{ kind: 'up', target, start }} primary />}
+      <ActionButton action={{ kind: 'up', target }} primary={!start} />
       {(admitted || site || down || incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
       {admitted && <ActionButton action={{ kind: 'restart', target }} />}
       <Menu label="More">

@@ -2,7 +2,7 @@ import type { RefusalAnswer, TransactionAnswer, WaitNoteAnswer } from '@idunn/cl
 import { mayHaveRun, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { type DeploymentStep, likelyCause, ordinaryWait, stepsOf, visitorsOf, warningsOf } from '@idunn/client/steps';
 import { nameOfActor, operationTitle, withoutIds } from '@idunn/client/timeline';
-import { errorLineOf, outputIn, remedyFor } from '@idunn/client/words';
+import { errorLineOf, outputIn, remedyFor, withoutOutput } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { actionsIn } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
@@ -99,7 +99,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
     <div className="notice bad">
       {error && <code className="app-error">{withoutColours(error)}</code>}
       <p className="verbatim">
-        <Prose text={refusal.reason.replaceAll(/\n {2}\| .*/g, '').replace(/; its last lines:$/, '.')} />
+        <Prose text={withoutOutput(refusal.reason)} />
         {faults.map(({ file, line, message }) => file && `\n${file}:${line} ${message}`)}
       </p>
       {output.length > 1 && (

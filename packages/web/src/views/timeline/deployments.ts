@@ -46,7 +46,9 @@ export function useDeployments(
 ): readonly { atMs: number; label: string }[] {
   // Whole days, so that a moving window does not read the history again.
   const { entries } = useTimeline(target, version, 0, (Math.floor(sinceMs / DAY_MS) - 1) * DAY_MS);
-  const live = (entries ?? []).filter(({ liveAtMs = -1 }) => liveAtMs >= sinceMs).toReversed();
+  const live = (entries ?? [])
+    .filter(({ liveAtMs = -1, isOfSettings }) => liveAtMs >= sinceMs && !isOfSettings)
+    .toReversed();
   return useMemo(
     () => live.map((entry) => ({ atMs: entry.liveAtMs ?? 0, label: `${entry.title} ${commitText(entry)}` })),
     [entries, live.length],

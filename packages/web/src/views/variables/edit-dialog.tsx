@@ -1,5 +1,6 @@
 import type { Answer } from '@idunn/client';
 import { useState } from 'react';
+import { RERUNS_MIGRATION } from '../../actions/consequences.ts';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 import type { TabProps } from '../service/bits.tsx';
@@ -14,6 +15,8 @@ export interface VariableEdit {
 
 /** A spelling checker may send what is typed to its maker. */
 const VERBATIM = { className: 'mono', spellCheck: false, autoCapitalize: 'none', autoComplete: 'off' };
+
+const NAME = { pattern: '\\s*[A-Za-z_]\\w*\\s*', title: 'Letters, digits and underscores, with no digit first' };
 
 export function EditDialog({
   status,
@@ -32,7 +35,8 @@ export function EditDialog({
   const [choices, setChoices] = useState<ReadonlyMap<string, boolean>>(new Map());
   const pasted = [...secrecyIn(verb === 'Paste' ? value : '')].map(([key, seems]) => {
     const isFixed = rows.some((one) => one.name === key && one.kind === 'secret');
-    return { key, isFixed, isSecret: isFixed || (choices.get(key) ?? seems) };
+    const replaces = rows.some((one) => one.name === key && one.state !== 'missing');
+    return { key, isFixed, replaces, isSecret: isFixed || (choices.get(key) ?? seems) };
   });
   const plain = pasted.filter(({ isSecret }) => !isSecret).map(({ key }) => key);
   function send(fields: FormData): Promise<Answer<unknown>> {
@@ -55,7 +59,7 @@ export function EditDialog({
     >
       {verb === 'Add' && (
         <Field label="Name">
-          <input {...VERBATIM} required onChange={(event) => setName(event.target.value.trim())} />
+          <input {...VERBATIM} {...NAME} required onChange={(event) => setName(event.target.value.trim())} />
         </Field>
       )}
       {kind === 'unused' && (
@@ -73,7 +77,7 @@ export function EditDialog({
         </Field>
       )}
       {pasted.length > 0 && <p>Tick the secrets. They are stored encrypted, and never shown again.</p>}
-      {pasted.map(({ key, isFixed, isSecret }) => (
+      {pasted.map(({ key, isFixed, isSecret, replaces }) => (
         <label key={key}>
           <input
             type="checkbox"
@@ -81,7 +85,11 @@ export function EditDialog({
             disabled={isFixed}
             onChange={() => setChoices(new Map(choices).set(key, !isSecret))}
           />{' '}
-          <code>{key}</code> <span className="muted">{isSecret ? 'secret' : 'readable'}</span>
+          <code>{key}</code>{' '}
+          <span className="muted">
+            {isSecret ? 'secret' : 'readable'}
+            {replaces && ', replaces the present value'}
+          </span>
         </label>
       ))}
       {mayChoose && (
@@ -92,7 +100,8 @@ export function EditDialog({
       )}
       {admitted && kind !== 'unused' && (
         <label>
-          <input type="checkbox" name="deploys" defaultChecked /> Apply now: restart {target} with the change
+          <input type="checkbox" name="deploys" defaultChecked /> Apply now: restart {target} with the change.{' '}
+          <span className="muted">{RERUNS_MIGRATION}</span>
         </label>
       )}
     </FormDialog>
