@@ -42,6 +42,7 @@ test('a port that cannot start is taken back, and a new daemon completes an addi
     (is) => !is,
   );
   await fleet.daemon();
+  await take('prepare');
   await take('undo');
   assert.equal(await hasPort(), false);
   assert.equal(await textOf('ghostlight'), app);

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { realpathSync } from 'node:fs';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import type { Incidents } from '@idunn/client';
+import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
-import { addNotes } from './lib/notes.ts';
+import { needsGroups } from './lib/groups.ts';
+import { addNotes, notesServer } from './lib/notes.ts';
 import { until } from './lib/until.ts';
+import { IS_ROOT } from './lib/users.ts';
 
 /** Only a POST fails, so no trial on a copy can find it. */
 const losesOrders = `import { createServer } from 'node:http';
@@ -68,7 +72,11 @@ test('errors after a deployment roll it back once, and a failure that nobody fol
   await notes.release('fixed');
   await until(open, (codes) => codes === '');
   assert.equal(await notes.served(), 'fixed');
-  const { incidents } = JSON.parse((await fleet.idunn('incidents', 'notes', '--all', '--json')).out) as Incidents;
+  // A closed incident reaches the history a moment after it has left the status.
+  const { incidents } = await until(
+    async () => JSON.parse((await fleet.idunn('incidents', 'notes', '--all', '--json')).out) as Incidents,
+    (all) => all.incidents.length >= 2,
+  );
   assert.deepEqual(incidents.map(({ code }) => code).toSorted(), ['deployment-failed', 'deployment-rolled-back']);
 });
 
@@ -104,11 +112,24 @@ test('a password that is set during the watch neither ends it nor is lost in its
   assert.deepEqual([after?.admitted?.revision, (await fetch(url)).status], [good?.revision, 401]);
 });
 
-test('the requests that fail during a restore are not blamed on the deployment before it', async (t) => {
+test('the requests that fail during a restore are not blamed on the deployment before it', {
+  skip: needsGroups,
+}, async (t) => {
   const fleet = await makeFleet(t);
   await fleet.daemon();
-  await addNotes(fleet);
-  await appendFile(join(fleet.directory, 'bindings/notes.toml'), '\n[watch]\nroll_back = true\n');
+  const root = join(fleet.work, 'notes');
+  await mkdir(root);
+  await addAttended(fleet, {
+    target: 'notes',
+    ...(IS_ROOT && { user: 'irc' }),
+    files: { 'server.mjs': notesServer('first') },
+    service: 'path = "server.mjs"\ninterpreter = "node"\nargs = ["{endpoint-port}"]\nprotocol = "http"\nrouted = true',
+    health: 'kind = "http"\npath = "/"',
+    recipe: '[[state.store]]\nid = "uploads"\nkind = "files"\npath = "uploads"\n',
+    interpreter: { name: 'node', path: realpathSync(process.execPath) },
+    port: Number(new URL(fleet.url).port) + 18,
+    binding: `[state]\nroot = "${root}"\n\n[watch]\nroll_back = true\n`,
+  });
   const status = async () => {
     const answer = await fleet.client.status('notes');
     return answer.ok ? answer.value.targets[0] : undefined;
@@ -118,7 +139,7 @@ test('the requests that fail during a restore are not blamed on the deployment b
   let visits = 0;
   const visit = async () => (await fetch(url, { headers: { 'x-forwarded-for': `203.0.113.${++visits % 9}` } })).text();
   for (let at = 0; at < 30; at++) await visit();
-  await fleet.commit({ 'notes/README': 'Nothing else changes.\n' });
+  await fleet.commit({ 'notes/server.mjs': notesServer('second') });
   await fleet.up('notes');
   const watched = await until(status, (seen) => seen?.watch?.state === 'watching');
   assert.equal((await fleet.idunn('backup', 'notes')).code, 0);

@@ -34,6 +34,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'binding.granted': 'Added the service',
   'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',
+  'server.changed': 'Changed the version or port',
   'server.added': 'Added the database {name}',
   'backup.opened': 'Opened a copy of a backup',
   'certificate.asked': 'Ordered a certificate for {name}',

@@ -5,7 +5,16 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
 import type { CommitView } from '@idunn/drivers';
-import { freePort, isFreePort, quoted, RECIPE, readEngine, readMachine, readSources } from '@idunn/init';
+import {
+  freePort,
+  isFreePort,
+  openDirectoryOf,
+  quoted,
+  RECIPE,
+  readEngine,
+  readMachine,
+  readSources,
+} from '@idunn/init';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
@@ -105,7 +114,9 @@ async function draftCommit(
   const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
   const controlGroups = drivers.hosts.local.hasControlGroups;
   const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
-  const asked: Examination = { wishes, facts, committed, fleet, port, access, user: context.machine.user };
+  const { user } = context.machine;
+  const data = (await openDirectoryOf(fleet, user.uid === 0)) ?? fleet;
+  const asked: Examination = { wishes, facts, committed, fleet, data, port, access, user };
   const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
   if (!examined.ok) return examined;
   const { checked, ...shown } = examined.value;
@@ -156,7 +167,7 @@ async function readCommit({ ref, commit, files, read }: CommitView, prefix: stri
 
 async function obstaclesOf(
   { context, isKnown }: DraftDeps,
-  { target, recipe, missing, directories: [state] }: ReadSource,
+  { target, recipe, missing, servers = [], directories: [state] }: ReadSource,
   { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
 ): Promise<Refusal[]> {
   const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
@@ -166,6 +177,12 @@ async function obstaclesOf(
   if (target === OBSERVER_TARGET || (isTaken && replaced === null)) {
     const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
     return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
+  }
+  // The new app would be linked to the server, and so to the data, of a deleted one.
+  const left = servers.map(({ kind }) => `${target}-${kind}`).find((one) => context.fleet.last.targets.includes(one));
+  if (left !== undefined && replaced === null) {
+    const rest = `${remedy} Or run idunn remove ${left} --delete-state, and delete its binding.`;
+    found.push(refusal('target-name-taken', `The database server ${left} exists already.`, { remedy: rest }));
   }
   // A service's name must not expose existing data, such as /srv/www. A root granted earlier was empty then.
   const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));

@@ -27,6 +27,8 @@ export interface Examination {
   /** The commit's own recipe. */
   readonly committed: string | null;
   readonly fleet: string;
+  /** Where the services' data goes: the fleet's directory, unless their users cannot reach that. */
+  readonly data: string;
   readonly port: number;
   readonly access: readonly string[];
   readonly user: { readonly name: string; readonly uid: number };
@@ -67,7 +69,7 @@ export function examine(asked: Examination): Answer<Examined> {
   const own = uniqueUser(fleet, target);
   const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
-  const stateRoot = stateRootOf(fleet, target);
+  const stateRoot = stateRootOf(asked.data, target);
   const { binding: text, missing, ...files } = filesOf(proposal, facts, { stateRoot, port, users, access });
   const recipe = committed ?? files.recipe;
   // The values that are asked for are no mistakes in the files.

@@ -4,6 +4,7 @@ import {
   imageBindingText,
   imageServiceOf,
   nameOfImage,
+  openDirectoryOf,
   readEngine,
   registrySecretOf,
   stateRootOf,
@@ -62,7 +63,8 @@ export async function draftImage(
       'Fill in “Container port”.',
     );
   const users = machine.user.uid === 0 ? [uniqueUser(fleet.directory, target)] : [];
-  const stateRoot = stateRootOf(fleet.directory, target);
+  const open = await openDirectoryOf(fleet.directory, machine.user.uid === 0);
+  const stateRoot = stateRootOf(open ?? fleet.directory, target);
   const binding = withVariables(
     imageBindingText({ ...service, target, args }, { stateRoot, port, users }),
     wishes.variables,

@@ -29,6 +29,10 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
 
 export const isLoopback = ({ hostname }: URL): boolean => /^(?:localhost|\[::1\]|127(?:\.\d+){3})$/.test(hostname);
 
+/** An address without a scheme counts as https, and OpenSSL's words for a plain server help nobody. */
+export const explained = (error: NodeJS.ErrnoException): Error =>
+  error.code === 'EPROTO' ? new Error('the server does not speak https; if it speaks http, begin with http://') : error;
+
 export function destinationOf(request: AddChannelRequest): Outcome<ChannelAddress> {
   const text = request.url.trim();
   // BotFather hands out only a token, and ntfy shows its topics without a scheme.

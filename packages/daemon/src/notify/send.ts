@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { Socket } from 'node:net';
-import { type ChannelAddress, isLoopback, loginOf } from './address.ts';
+import { type ChannelAddress, explained, isLoopback, loginOf } from './address.ts';
 import { fitted, type Message } from './message.ts';
 import { DeliveryError } from './notifier.ts';
 import { judgeAnswer, requestOf } from './services.ts';
@@ -28,9 +28,6 @@ export async function send(to: ChannelAddress, message: Message, nowMs: number, 
   }
   return judgeAnswer(to, { status: answer.statusCode ?? 0, headers: answer.headers, body: text }, nowMs);
 }
-
-const explained = (error: NodeJS.ErrnoException): Error =>
-  error.code === 'EPROTO' ? new Error('the server does not speak https; if it speaks http, begin with http://') : error;
 
 async function sendMail({ url: address, to, from }: ChannelAddress, message: Message, signal: AbortSignal) {
   const { createTransport } = await import('nodemailer');

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { NotifierFile } from '@idunn/release';
+import { explained } from './address.ts';
 import type { IncidentNotice } from './message.ts';
 import type { NotifyChannel } from './notifier.ts';
 import { readToken } from './secret-file.ts';
@@ -64,7 +65,9 @@ async function post(
       if (statusCode >= 200 && statusCode < 300) resolve(`HTTP ${statusCode}`);
       else reject(new Error(`the webhook answered ${statusCode}`));
     });
-    outgoing.on('error', (error) => reject(signal.aborted ? new Error('the webhook did not answer in time') : error));
+    outgoing.on('error', (error) =>
+      reject(signal.aborted ? new Error('the webhook did not answer in time') : explained(error)),
+    );
     outgoing.end(body);
   });
 }

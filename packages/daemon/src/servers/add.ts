@@ -1,5 +1,5 @@
 // Adds a server, for `idunn add` and for the page. Each step plans from the files, so a new daemon can take the next.
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest } from '@idunn/client';
@@ -37,6 +37,7 @@ import type { DraftDeps } from '../new-service/draft.ts';
 import { whyNotMoved } from './move.ts';
 
 const FETCH_MS = 60_000;
+const ENTRIES_LIMIT = 500;
 
 /** The servers that this daemon is adding, or has failed to add. After a restart, adding one again completes it. */
 export type ServerAdditions = Map<string, 'adding' | Refusal>;
@@ -159,6 +160,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
 async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, text, before, directories } = plan;
   if (!operator && deps.additions.get(target) === 'adding') return ok('begun');
+  if (text === before && (await wasInterrupted(deps, target))) return ok('unchanged');
   const kept = await replaceFile(fileOf(deps, `.${target}.undo`), JSON.stringify(plan.undo));
   if (kept.kind === 'failed') return notWritten(kept.because);
   if (text === before) return ok('unchanged');
@@ -168,6 +170,15 @@ async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan):
   const [users, binding] = [operator ? [] : plan.users, { path: fileOf(deps, `${target}.toml`), text }];
   const grant = { target, binding, users, directories, replaces: false };
   return grantBinding(deps.context, grant, { digest: digestBytes(text) }, by);
+}
+
+/** Whether an earlier `prepare` still waits for the server's start, so that its undo must stay. */
+async function wasInterrupted(deps: Deps, target: string): Promise<boolean> {
+  const kept = await stat(fileOf(deps, `.${target}.undo`)).catch(() => null);
+  if (kept === null) return false;
+  const entries = await deps.parts.history({ subject: target, limit: ENTRIES_LIMIT });
+  const earlier = entries.find(({ kind, atMs }) => kind === 'target.admitted' || atMs < kept.mtimeMs);
+  return earlier === undefined ? entries.length < ENTRIES_LIMIT : earlier.atMs < kept.mtimeMs;
 }
 
 /** A version or port that cannot start must not stay in the binding, unless the only files are of that version. */
@@ -193,7 +204,7 @@ async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise
 }
 
 async function rewrite(deps: Deps, by: Requester, target: string, before: string, text: string) {
-  const entry = { kind: 'binding.granted', subject: target, body: { digest: digestBytes(text) } };
+  const entry = { kind: 'server.changed', subject: target, body: { digest: digestBytes(text) } };
   await recordGrant(deps.context, by, entry);
   const written = await rewriteBinding({ document: { file: fileOf(deps, `${target}.toml`), text: before } }, text);
   return written.ok ? ok(await deps.context.fleet.read()) : written;

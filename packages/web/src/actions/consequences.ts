@@ -6,7 +6,7 @@ import { traitsOf } from '@idunn/schemas/traits';
 export const RERUNS_MIGRATION = 'With new settings, the app’s migration command runs again, as in a deployment.';
 
 /** Describes how the handover affects clients. */
-export function handoverOf(plan: AnyPlanAnswer): string {
+export function handoverOf(plan: AnyPlanAnswer, stopsFirst = false): string {
   if (plan.schema !== 'idunn.plan/v1') return 'The new files replace the old ones at once.';
   if (plan.difference === undefined || plan.difference.down) return 'None: no process runs now.';
   if (plan.rollout.strategy === 'stop-then-start') {
@@ -20,6 +20,7 @@ export function handoverOf(plan: AnyPlanAnswer): string {
     );
   }
   if (namespaceOf(plan) !== null) return 'An outage: requests fail from the old pod’s end until the new one is ready.';
+  if (stopsFirst) return 'Requests wait until the new one is healthy.';
   return plan.health.kind === 'idunn'
     ? 'The new version starts beside the old one. Writes pause only for the switch.'
     : 'The old version stops first. Requests wait while the new one starts.';
@@ -40,8 +41,7 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
   return migrations.flatMap((place) => {
     const one = transition.migrations[place];
     if (one === undefined) return [];
-    const step =
-      place === transition.everyRelease ? 'As for every new release' : `${one.from.join(' or ')} → ${one.to}`;
+    const step = place === transition.everyRelease ? 'In every deployment' : `${one.from.join(' or ')} → ${one.to}`;
     const backup = backupText(state, from === to);
     const how = `${backup}, then ${one.run === null ? 'the service migrates by itself' : 'the migration command'}`;
     return { text: `${step}: ${how}.`, isIrreversible: !one.reversible };

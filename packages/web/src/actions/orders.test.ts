@@ -80,7 +80,7 @@ test('a plan names the migrations that the daemon chose and no others, and which
       stateChange: { migration: migrations && { kind: 'migrate', migrations } },
     } as unknown as PlanAnswer).map(({ text, isIrreversible }) => `${isIrreversible ? '! ' : ''}${text.split(':')[0]}`);
   assert.deepEqual(told([0, 1]), ['! v1 → v2', 'v2 → v3']);
-  assert.deepEqual(told([1, 2]), ['v2 → v3', 'As for every new release']);
+  assert.deepEqual(told([1, 2]), ['v2 → v3', 'In every deployment']);
   assert.deepEqual(told(null), []);
 });
 

@@ -5,7 +5,7 @@ import { Ago, Digest, Duration, durationText, Refusal } from '../components/inde
 import { handoverOf, stateChanges } from './consequences.ts';
 import { Difference } from './difference.tsx';
 
-const STATE_CHANGES = 'The old version stops before the migration. Requests wait until the new one is healthy.';
+const STATE_CHANGES = 'The old version stops before the migration.';
 
 interface PlanProps {
   readonly plan: AnyPlanAnswer;
@@ -45,7 +45,7 @@ export function Plan({ plan, batch = null, isRollback = false }: PlanProps) {
         {rollout && <dd>{stagesOf(rollout)}</dd>}
         <dt>Switch</dt>
         <dd>
-          {stopsFirst ? STATE_CHANGES : handoverOf(plan)}{' '}
+          {stopsFirst && STATE_CHANGES} {handoverOf(plan, stopsFirst)}{' '}
           {service?.state && changes.length === 0 && isServing && <LastGap target={target} />}
         </dd>
         {service?.state && <dt>Data</dt>}

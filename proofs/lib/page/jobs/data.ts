@@ -46,7 +46,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await row(MARKUP).waitFor();
   await look('backups');
   await page.goto('/services/diary');
-  await page.getByRole('region', { name: 'Last backup' }).getByText('(of another backup)').waitFor();
+  await page.getByRole('region', { name: 'Last backup' }).getByText('(of an older backup)').waitFor();
   await look('overview');
 
   const file = basename(path);

@@ -145,7 +145,9 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
-    const start = down.revision && <ActionButton action={{ kind: 'up', target, start: down.revision }} small />;
+    const start = !down.left && down.revision && (
+      <ActionButton action={{ kind: 'up', target, start: down.revision }} small />
+    );
     add({ title, text: down.reason, children: start || deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   else if (isNotUp(status) && !first) {

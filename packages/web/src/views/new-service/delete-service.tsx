@@ -22,6 +22,7 @@ export function DeleteService({ target }: { readonly target: string }) {
           onClose={() => setOpen(false)}
         >
           <p>Idunn deletes its settings, secrets, builds and logs. Its repository stays as it is.</p>
+          <p>This works only for a service that was added in the page, and whose settings have not changed since.</p>
           <p>A database server that was added for it keeps running, and files that it wrote stay on the server.</p>
         </FormDialog>
       )}
