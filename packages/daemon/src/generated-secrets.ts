@@ -6,7 +6,7 @@ import { admittedSecrets } from './replicas.ts';
 
 /** Rails wants 64 characters, and Django 50. */
 const GENERATED_BYTES = 32;
-const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'the binding says generate' };
+const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
 
 /**
  * Stores a random value for each needed secret that is marked `generate` and has no value. Never regenerates a secret

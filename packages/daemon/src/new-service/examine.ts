@@ -83,14 +83,17 @@ export function examine(asked: Examination): Answer<Examined> {
     ...stores.map((one) => posix.join(stateRoot, one.path)),
   ];
   const grants = {
-    Source: `reads ${facts.ref} of ${facts.repository}, from ${facts.commit.slice(0, 8)} on`,
+    Source: `${facts.ref.replace('refs/heads/', '')} of ${facts.repository}: commit ${facts.commit.slice(0, 7)} and later ones`,
     Programs: [...new Set(programs)].map((name) => facts.programs[name] ?? name).join(', '),
     ...(proposal.tools && {
       Installs: Object.entries(proposal.tools)
         .map((tool) => tool.join(' '))
         .join(', '),
     }),
-    Build: proposal.steps.map(({ argv }) => argv.join(' ')).join('; '),
+    // A script of several lines is one that Idunn wrote. The recipe shows it whole.
+    Build: proposal.steps
+      .map(({ argv }) => argv.map((word) => (word.includes('\n') ? '…' : word)).join(' '))
+      .join('; '),
     ...tasksOf(recipe, path),
     User:
       service === null
@@ -121,7 +124,7 @@ export function examine(asked: Examination): Answer<Examined> {
     },
     guesses: proposal.guesses.map(({ kind = 'suspected', what, because }) => ({
       what: kind === 'suspected' ? `probably ${what}` : what,
-      because,
+      because: because.replace('--health names', '“Health path” names'),
     })),
     doubts: [
       ...proposal.doubts

@@ -9,12 +9,13 @@ const commandOf = ({ interpreter, path, module, args = [] }: Task): string =>
     .flatMap((word) => (typeof word === 'object' ? `{${Object.values(word).join(':')}}` : (word ?? [])))
     .join(' ');
 
-/** What runs besides the app, for the draft's summary. It reads the recipe, so it shows only what will really run. */
+/** What runs, for the draft's summary. It reads the recipe, so it shows only what will really run. */
 export function tasksOf(text: string, path: string): Record<string, string> {
   const parsed = parseRecipe(text, path);
   if (!parsed.ok) return {};
-  const { migration, release_command: release = [], process: workers = [], job = [] } = parsed.value.recipe;
+  const { service, migration, release_command: release = [], process: workers = [], job = [] } = parsed.value.recipe;
   return {
+    Start: service ? commandOf(service) : '',
     Migration: [migration, release].flat().map(commandOf).join('; '),
     Workers: workers.map((one) => `${one.id}: ${commandOf(one)}`).join('; '),
     Jobs: job.map((one) => `${one.id}: ${commandOf(one)}`).join('; '),

@@ -5,7 +5,7 @@ import { readServicePlan } from '../records.ts';
 import { Sampler } from './sampler.ts';
 
 export function composeSampler(
-  { machine, store, log }: DaemonContext,
+  { machine, store, fleet, log }: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
   isWatchActing: (target: string) => boolean,
@@ -16,6 +16,7 @@ export function composeSampler(
     engine: { ...engine, serving: () => engine.serving().filter(({ target }) => target !== OBSERVER_TARGET) },
     upkeepOn: (name) => drivers.hosts.on(name).upkeep,
     stateOf: async (plan) => (await readServicePlan(store, plan))?.state ?? null,
+    bound: () => [...fleet.last.fleet.bindings.keys()],
     isInMaintenance: (target) => Boolean(drivers.routeSettings.maintenanceOf(target)),
     isWatchActing,
     store: drivers.usage,

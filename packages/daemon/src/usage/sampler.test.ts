@@ -40,6 +40,7 @@ function bench() {
       dataBytes: async () => ++seen.walks * 4_096,
     }),
     stateOf: async () => ({}) as StateContract,
+    bound: () => ['web'],
     isInMaintenance: () => world.inMaintenance,
     store: new UsageStore('/nonexistent/usage', assert.ifError),
     clock: { monotonicMs: () => world.nowMs, wallMs: () => 1_800_000_000_000 + world.nowMs },
@@ -90,3 +91,12 @@ for (const [what, change] of [
     assert.deepEqual([seen.causes, sampler.symptomOf('web')], [[], undefined]);
   });
 }
+
+test('the errors of a service that is down are in its history, and open no incident', async () => {
+  const { sampler, seen, look } = bench();
+  await look();
+  await look({ serving: [], router: router(1, 520, 20) }, 4);
+  await look({ serving: [WEB], router: router(1, 525, 20) });
+  const { requests, errors } = (await sampler.lastHour('web')) ?? {};
+  assert.deepEqual([requests, errors, seen.causes], [25, 20, []]);
+});

@@ -28,6 +28,8 @@ export interface SamplerDeps {
   readonly engine: Pick<EngineApi, 'serving' | 'machineOf' | 'incidents' | 'reportCauses'>;
   readonly upkeepOn: (machine: string) => Pick<HostUpkeep, 'usage' | 'dataBytes'>;
   readonly stateOf: (plan: Digest) => Promise<StateContract | null>;
+  /** Every service that has a binding, also one that is down. */
+  readonly bound: () => readonly string[];
   readonly isInMaintenance: (target: string) => boolean;
   /** The watch of the service's deployment is dealing with its errors. */
   readonly isWatchActing?: (target: string) => boolean;
@@ -84,9 +86,12 @@ export class Sampler {
     const { engine, store, clock } = this.#deps;
     const serving = this.#follow();
     const due = serving.find(({ target }) => (this.#services.get(target)?.dataDueMs ?? 0) <= clock.monotonicMs());
-    const machines = [...Map.groupBy(serving, ({ target }) => engine.machineOf(target))];
+    const machines = Map.groupBy(serving, ({ target }) => engine.machineOf(target));
+    for (const name of this.#deps.bound().map((target) => engine.machineOf(target))) {
+      if (this.#routers.has(name) && !machines.has(name)) machines.set(name, []);
+    }
     await Promise.all([
-      ...machines.map(([name, targets]) => this.#alone(`machine ${name}`, () => this.#lookAt(name, targets))),
+      ...[...machines].map(([name, targets]) => this.#alone(`machine ${name}`, () => this.#lookAt(name, targets))),
       due && this.#alone('data', () => this.#measureData(due)),
       this.#alone('store', () => store.write(clock.wallMs())),
     ]);
@@ -153,6 +158,12 @@ export class Sampler {
     const atMs = clock.monotonicMs();
     // A service may have been removed meanwhile, and its history with it.
     this.#follow();
+    // The visitors of a service that is down get errors. Its history shows them, and nothing judges them.
+    for (const target of this.#deps.bound()) {
+      const { ended: _ended, ...counted } = traffic?.get(target) ?? { requests: 0 };
+      const isDown = !this.#services.has(target) || !targets.some((one) => one.target === target);
+      if (counted.requests && isDown) this.#deps.store.add(target, clock.wallMs(), counted);
+    }
     for (const one of targets) {
       const { target, plan, replicas } = one;
       const service = this.#services.get(target);

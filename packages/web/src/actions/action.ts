@@ -1,8 +1,8 @@
 import { short } from '@idunn/client/words';
 
 export type Action =
-  /** `start` is the commit that served before the service was taken down. */
-  | { readonly kind: 'up'; readonly target: string; readonly start?: string }
+  /** Without `ref` it deploys the newest commit. `isStart`: `ref` served until the service was taken down. */
+  | { readonly kind: 'up'; readonly target: string; readonly ref?: string | undefined; readonly isStart?: true }
   | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
   /** `to` is a release; without it, the previous one. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
@@ -49,7 +49,7 @@ const LABELS = {
 };
 
 export function labelOf(action: Action): string {
-  if ('start' in action) return 'Start';
+  if ('isStart' in action) return 'Start';
   if (!('verb' in action)) return LABELS[action.kind];
   if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;
   return LABELS[action.kind];

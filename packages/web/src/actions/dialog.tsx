@@ -21,11 +21,12 @@ export interface FormProps<Of extends Action = Action> {
 interface DialogProps extends FormProps {
   /** `null` while there is nothing to confirm. */
   readonly order: Order | null;
+  readonly isRisky?: boolean;
   readonly children: ReactNode;
 }
 
 /** What every action shares: the role, the reason, the command, one operation id, and the answer. */
-export function Dialog({ action, order, onClose, children }: DialogProps) {
+export function Dialog({ action, order, isRisky = false, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [, navigate] = useLocation();
   const session = useSession();
@@ -104,7 +105,9 @@ export function Dialog({ action, order, onClose, children }: DialogProps) {
           </button>
           <button
             type="submit"
-            className={['down', 'expire', 'abort', 'revoke'].includes(action.kind) ? 'primary danger' : 'primary'}
+            className={
+              isRisky || ['down', 'expire', 'abort', 'revoke'].includes(action.kind) ? 'primary danger' : 'primary'
+            }
             disabled={!may || request === null || note !== null}
           >
             {isSending

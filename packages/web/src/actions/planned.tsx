@@ -58,7 +58,7 @@ export function Ahead({ target, isFrozen = true, isDown = false }: AheadProps) {
 export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const { target } = action;
   const may = mayOperate(useSession(), target);
-  const [typed, setTyped] = useState(action.start ?? '');
+  const [typed, setTyped] = useState(action.ref ?? '');
   const [{ ref, turn }, setAsked] = useState({ ref: typed, turn: 0 });
   const { entries } = useTimeline(target, '', LINES_SEARCHED);
   const [noCache, setNoCache] = useState(false);
@@ -83,14 +83,14 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
       ? upOrder(target, plan.package?.digest ?? plan.source.commit, batch, noCache)
       : null;
   return (
-    <Dialog action={action} order={order} onClose={onClose}>
+    <Dialog action={action} order={order} isRisky={earlier?.tone === 'bad'} onClose={onClose}>
       {plan && earlier?.tone === 'bad' && (
         <p className="notice bad">
           This commit failed {dateTimeText(earlier.at)}: {withoutColours(earlier.detail ?? earlier.title)}
         </p>
       )}
       <form
-        hidden={action.start !== undefined}
+        hidden={action.isStart}
         className="row ref"
         onSubmit={(event) => {
           event.preventDefault();

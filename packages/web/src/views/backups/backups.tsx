@@ -102,7 +102,15 @@ export default function Backups(props: TabProps) {
       </Section>
       {own.length > 0 && (
         <Table
-          head={['When', 'Why', 'Code', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}
+          head={[
+            'When',
+            'Why',
+            'Last live',
+            'Size',
+            'Off-site copy',
+            'Restore test',
+            ...(mayChange ? ['Actions'] : []),
+          ]}
         >
           {own.map((one) => (
             <tr key={one.file}>
@@ -110,7 +118,7 @@ export default function Backups(props: TabProps) {
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
               </td>
-              <td className="clipped" data-label="Code:">
+              <td className="clipped" data-label="Last live:">
                 {codeOf(one)}
               </td>
               <td>{bytes(one.bytes)}</td>

@@ -42,7 +42,7 @@ export async function checkRestore({ status, backup, withCode }: Restore): Promi
 export async function restore({ status, backup, withCode }: Restore, report: ReportProgress): Promise<TaskState> {
   const { target } = status;
   const stopped = withCode ? status.admitted?.revision : undefined;
-  report(`Restoring ${target}. Keep this page open…`);
+  report(withCode ? `Restoring ${target}. Keep this page open, or it stays down…` : `Restoring ${target}…`);
   const down = stopped === undefined ? null : await runCommand({ kind: 'down', target });
   if (down?.ok === false) {
     const doubt = down.isOpen ? ` ${target} may be down: see the timeline.` : '';

@@ -37,6 +37,12 @@ export function AddDomain({ list: { target, hasAuthority, dnsRecord }, ...events
           </a>
         </label>
       )}
+      {!hasAuthority && (
+        <small className="muted">
+          Let’s Encrypt needs a public name. For a private one, an operator names your own certificate or authority in
+          the server’s files: docs/guides/certificates.md.
+        </small>
+      )}
       {RESTARTS}
     </FormDialog>
   );

@@ -15,7 +15,9 @@ export type Layout = ReturnType<typeof laidOut>;
 addEventListener('message', ({ data }: MessageEvent<string>) => postMessage(laidOut(JSON.parse(data) as Relation[])));
 
 const labelOf = ({ kind, ready }: Relation): string =>
-  [kind !== 'required' && kind, !ready && 'not ready'].filter(Boolean).join(', ');
+  [kind !== 'required' && kind.replace('bootstrap', 'needed to start'), !ready && 'not ready']
+    .filter(Boolean)
+    .join(', ');
 
 function laidOut(relations: readonly Relation[]) {
   const graph = new graphlib.Graph({ multigraph: true });

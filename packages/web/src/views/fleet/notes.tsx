@@ -97,9 +97,14 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   const wait = transaction?.waitingOn;
   const kind = transaction && (KIND_WORDS[transaction.kind] ?? transaction.kind);
   const queued = status.queued.length > 0 ? ` (${status.queued.length} more in the queue)` : '';
+  const why = status.failed && (
+    <Link href={serviceLink(target, { transaction: status.failed.transaction })}>See why</Link>
+  );
   const incidents = besideSilence(status).map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
   for (const { code, since, detail, remedy } of incidents) {
-    add({ tone: 'bad', title: timed(`${incidentTitle(code)} for`, since, ':', true), text: detail, remedy }, code);
+    const title = timed(`${incidentTitle(code)} for`, since, ':', true);
+    if (code !== 'deployment-failed') add({ tone: 'bad', title, text: detail, remedy }, code);
+    else add({ tone: 'bad', title: timed(incidentTitle(code), since, ':'), text: detail, children: why });
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
   const doing = wait ? ordinaryWait(wait) : '';
@@ -117,7 +122,6 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
     });
   }
   if (status.failed && transaction === null && incidents.length === 0 && !isNotUp(status)) {
-    const why = <Link href={serviceLink(target, { transaction: status.failed.transaction })}>See why</Link>;
     add({ tone: 'warn', title: timed('Its last deployment failed', status.failed.at), children: why });
   }
   if (status.maintenance) add({ tone: 'warn', title: 'In maintenance', text: status.maintenance.reason });
@@ -146,11 +150,11 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
     const start = !down.left && down.revision && (
-      <ActionButton action={{ kind: 'up', target, start: down.revision }} small />
+      <ActionButton action={{ kind: 'up', target, ref: down.revision, isStart: true }} small />
     );
     add({ title, text: down.reason, children: start || deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
-  else if (isNotUp(status) && !first) {
+  else if (isNotUp(status) && !first && incidents.length === 0) {
     add({ tone: 'bad', title: 'Not up:', text: 'no deployment got through. Open it to see why.', children: deploy });
   }
   return notes;

@@ -15,7 +15,8 @@ import { AddDatabase, StartEmpty } from './dialogs.tsx';
 
 const LOOK_EVERY_MS = 1_000;
 
-export function Servers({ status: { target: app, parts = [], partOf, static: site }, version }: TabProps) {
+export function Servers({ status, version }: TabProps) {
+  const { target: app, parts = [], partOf, static: site, admitted } = status;
   const may = mayOperate(useSession());
   const [dialog, setDialog] = useState<'add' | 'empty' | null>(null);
   const [added, setAdded] = useState<ServerAdded | null>(null);
@@ -32,7 +33,9 @@ export function Servers({ status: { target: app, parts = [], partOf, static: sit
       </Section>
     );
   if (site && parts.length === 0) return null;
-  const deploy = (): void => (has('empty') ? setDialog('empty') : openAction({ kind: 'up', target: app }));
+  // A newer commit is needed only if it brings a changed recipe.
+  const ref = added?.recipe ? undefined : admitted?.revision;
+  const deploy = (): void => (has('empty') ? setDialog('empty') : openAction({ kind: 'up', target: app, ref }));
   return (
     <Section
       title={parts.every(({ server }) => server) ? 'Databases' : 'Databases and other parts'}

@@ -54,7 +54,7 @@ function Actions({ status }: { readonly status: TargetStatus }) {
   const start = down?.left ? undefined : down?.revision;
   return (
     <div className="row actions">
-      {start && <ActionButton action={{ kind: 'up', target, start }} primary />}
+      {start && <ActionButton action={{ kind: 'up', target, ref: start, isStart: true }} primary />}
       <ActionButton action={{ kind: 'up', target }} primary={!start} />
       {(admitted || site || down || incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
       {admitted && <ActionButton action={{ kind: 'restart', target }} />}

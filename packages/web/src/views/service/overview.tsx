@@ -32,8 +32,8 @@ export default function Overview(props: TabProps) {
       {isOperator && isNotUp(status) && !transaction && (
         <p className="notice info">
           <span>
-            If the program is at fault, commit a fix and deploy. If you added it here and a guess was wrong,{' '}
-            <Link href={`/new?again=${target}`}>correct the guess</Link>.
+            If the program is at fault, commit a fix and deploy. If you added it here, you can also{' '}
+            <Link href={`/new?again=${target}`}>change how it is built and started</Link>.
           </span>
         </p>
       )}

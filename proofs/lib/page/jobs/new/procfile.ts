@@ -32,7 +32,7 @@ export async function deletedAfterFailure({ page, fleet, look, fill, press, ...f
   await press('Deploy queue');
   await page.waitForURL(/transaction=/, SLOW);
   await page.goto('/services/queue');
-  await page.getByText('correct the guess').waitFor(SLOW);
+  await page.getByText('change how it is built and started').waitFor(SLOW);
   const hasSecret = async () => (await fleet.idunn('secret', 'list', 'queue')).out.includes('MAIL_KEY');
   const hadSecret = await hasSecret();
   await look('never-live');
