@@ -80,6 +80,7 @@ export type { SiteFlip } from './records/site.ts';
 export {
   type Admission,
   flipsOf,
+  isStoppedByRestore,
   lastServed,
   onDuty,
   QUEUE_LIMIT,

@@ -9,6 +9,8 @@ export interface Description {
   /** What was checked, or after a failure the app's own error. */
   readonly detail?: string | undefined;
   readonly transaction?: string;
+  /** The kind of an operation's request, such as `up` or `restore`. */
+  readonly operation?: string;
   readonly commit?: string | undefined;
   /** When a deployment or rollback went live. */
   readonly liveAtMs?: number;
@@ -168,7 +170,12 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
     : undefined;
   const isOfSettings =
     kind === 'up' && !noCache && !artifacts && !newState && bodies.some((body) => body['isLive'] === true);
-  const heading = { ...operationTitle(isOfSettings ? 'settings' : text(kind), result), commit, isOfSettings };
+  const heading = {
+    ...operationTitle(isOfSettings ? 'settings' : text(kind), result),
+    operation: text(kind),
+    commit,
+    isOfSettings,
+  };
   if (end === undefined || result === null) return heading;
   const { refusal, requests, outcome } = result;
   if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(withoutIds(refusal.reason)) };

@@ -15,7 +15,7 @@ export interface TimelineEntry extends Description {
   readonly service: string | null;
   readonly who: string;
   readonly reason: string;
-  /** When the next deployment or rollback went live. */
+  /** When the next deployment or rollback went live, or before that the data was restored while nothing ran. */
   readonly replacedAtMs?: number | undefined;
   readonly commitSubject?: string | undefined;
 }
@@ -61,13 +61,25 @@ export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>,
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
     return [{ sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });
-  const liveSince = new Map<string | null, number>();
-  return folded(all.toSorted((a, b) => b.sequence - a.sequence)).map((entry) => {
-    const replacedAtMs = liveSince.get(entry.service);
-    if (entry.liveAtMs !== undefined) liveSince.set(entry.service, entry.liveAtMs);
-    return { ...entry, replacedAtMs };
+  return withEnds(folded(all.toSorted((a, b) => b.sequence - a.sequence)));
+}
+
+/** A backup after a restore into a stopped service names the code that served last, but holds another's data. */
+function withEnds(newestFirst: readonly TimelineEntry[]): TimelineEntry[] {
+  const later = new Map<string | null, { readonly endMs?: number | undefined; readonly restoredMs?: number }>();
+  return newestFirst.map((entry) => {
+    const { service, liveAtMs, operation, tone, at } = entry;
+    const { endMs, restoredMs } = later.get(service) ?? {};
+    if (liveAtMs !== undefined) later.set(service, { endMs: liveAtMs });
+    else if (operation === 'restore' && tone === 'good') later.set(service, { endMs, restoredMs: Date.parse(at) });
+    else if (operation === 'down' && tone === 'good') later.set(service, { endMs: restoredMs ?? endMs });
+    return { ...entry, replacedAtMs: endMs };
   });
 }
+
+/** Whether the data at this time was that of the version which this entry made live. */
+export const wasLiveAt = ({ liveAtMs = Infinity, replacedAtMs = Infinity }: TimelineEntry, at: string): boolean =>
+  liveAtMs <= Date.parse(at) && Date.parse(at) <= replacedAtMs;
 
 /** False for a secret that only holds the value of a variable, whose entry follows. `all` is newest first. */
 function isOwnAct(entry: HistoryEntryAnswer, index: number, all: readonly HistoryEntryAnswer[]): boolean {

@@ -1,7 +1,7 @@
-import type { EngineApi } from '@idunn/authority';
+import { type EngineApi, isStoppedByRestore } from '@idunn/authority';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { readServicePlan } from '../records.ts';
+import { readRecord, readServicePlan } from '../records.ts';
 import { Sampler } from './sampler.ts';
 
 export function composeSampler(
@@ -18,6 +18,12 @@ export function composeSampler(
     stateOf: async (plan) => (await readServicePlan(store, plan))?.state ?? null,
     bound: () => [...fleet.last.fleet.bindings.keys()],
     isInMaintenance: (target) => Boolean(drivers.routeSettings.maintenanceOf(target)),
+    async restoreOf(target) {
+      const running = (await engine.target(target))?.transaction?.kind;
+      const record = await readRecord(store, 'target', target);
+      const isRunning = running === 'restore' || (record !== null && isStoppedByRestore(record));
+      return { isRunning, endedMs: record?.restoredAt?.wallMs ?? 0 };
+    },
     isWatchActing,
     store: drivers.usage,
     onFault: (err) => log.warn({ err, part: 'usage' }, 'a service was not measured'),

@@ -21,7 +21,8 @@ function router(pid: number, requests: number, serverErrors = 0): MachineUsage['
 
 /** The tests end before anything is due to be written. */
 function bench() {
-  const world = { nowMs: 0, serving: [WEB], router: router(1, 500), isSilent: false, inMaintenance: false };
+  const restore = { isRunning: false, endedMs: 0 };
+  const world = { nowMs: 0, restore, serving: [WEB], router: router(1, 500), isSilent: false, inMaintenance: false };
   const seen = { causes: [] as string[], walks: 0, processReads: 0 };
   const sampler = new Sampler({
     engine: {
@@ -41,6 +42,7 @@ function bench() {
     }),
     stateOf: async () => ({}) as StateContract,
     bound: () => ['web'],
+    restoreOf: async () => world.restore,
     isInMaintenance: () => world.inMaintenance,
     store: new UsageStore('/nonexistent/usage', assert.ifError),
     clock: { monotonicMs: () => world.nowMs, wallMs: () => 1_800_000_000_000 + world.nowMs },
@@ -96,7 +98,19 @@ test('the errors of a service that is down are in its history, and open no incid
   const { sampler, seen, look } = bench();
   await look();
   await look({ serving: [], router: router(1, 520, 20) }, 4);
-  await look({ serving: [WEB], router: router(1, 525, 20) });
+  await look({ serving: [WEB], router: router(1, 535, 30) }, 4);
   const { requests, errors } = (await sampler.lastHour('web')) ?? {};
-  assert.deepEqual([requests, errors, seen.causes], [25, 20, []]);
+  assert.deepEqual([requests, errors, seen.causes], [35, 30, []]);
+});
+
+test('the errors during a restore open no incident, and those after it do', async () => {
+  const { sampler, seen, look } = bench();
+  await look();
+  await look({ restore: { isRunning: true, endedMs: 0 }, router: router(1, 520, 20) });
+  await look({ restore: { isRunning: false, endedMs: 0 }, router: router(1, 540, 40) }, 4);
+  // This one begins and ends between two looks.
+  await look({ restore: { isRunning: false, endedMs: 1_800_000_055_000 }, router: router(1, 560, 60) }, 4);
+  assert.deepEqual([seen.causes, sampler.symptomOf('web')], [[], undefined]);
+  await look({ router: router(1, 580, 80) }, 4);
+  assert.deepEqual(seen.causes, ['many-errors']);
 });

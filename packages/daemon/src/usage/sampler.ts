@@ -31,6 +31,8 @@ export interface SamplerDeps {
   /** Every service that has a binding, also one that is down. */
   readonly bound: () => readonly string[];
   readonly isInMaintenance: (target: string) => boolean;
+  /** Whether a restore has the service stopped now, and when the last one ended. */
+  readonly restoreOf: (target: string) => Promise<{ readonly isRunning: boolean; readonly endedMs: number }>;
   /** The watch of the service's deployment is dealing with its errors. */
   readonly isWatchActing?: (target: string) => boolean;
   readonly store: UsageStore;
@@ -45,6 +47,8 @@ interface Sampled {
   current: Sample;
   processes?: ProcessReading;
   dataDueMs: number;
+  /** The wall time of the last look. `null` if the service was stopped on purpose then. */
+  servedMs: number | null;
 }
 
 /** Looks at every service that is up, through its host. Each look feeds its judgement and its history. */
@@ -135,7 +139,7 @@ export class Sampler {
         .incidents()
         .flatMap(({ subject, code, detail }) => (subject === target ? [[code, detail]] : []));
       const judgement = firstJudgement(clock.monotonicMs(), plan, Object.fromEntries(open));
-      this.#services.set(target, { judgement, current: {}, dataDueMs: 0 });
+      this.#services.set(target, { judgement, current: {}, dataDueMs: 0, servedMs: null });
       this.#report(target, judgement);
     }
     return serving;
@@ -155,6 +159,10 @@ export class Sampler {
       .catch((fault: unknown) => this.#failed(fault));
     if (read?.router) this.#routers.set(machine, read.router);
     const traffic = before && read?.router ? trafficBetween(before, read.router) : null;
+    const failing = targets.filter(({ target }) => traffic?.get(target)?.errors);
+    const restores = new Map(
+      await Promise.all(failing.map(async ({ target }) => [target, await this.#deps.restoreOf(target)] as const)),
+    );
     const atMs = clock.monotonicMs();
     // A service may have been removed meanwhile, and its history with it.
     this.#follow();
@@ -169,6 +177,7 @@ export class Sampler {
       const service = this.#services.get(target);
       if (service === undefined) continue;
       const { ended = 0, ...counted } = traffic?.get(target) ?? {};
+      const errors = traffic?.get(target)?.errors ?? 0;
       this.#add(target, counted);
       if (due.includes(one)) {
         const trees = read?.trees.filter((tree) => replicas.some(({ activation }) => activation === tree.activation));
@@ -177,11 +186,16 @@ export class Sampler {
         this.#add(target, usedBetween(service.processes, processes));
         service.processes = processes;
       }
+      // The errors of a stop that an operator asked for say nothing about the app.
+      const restore = restores.get(target);
+      const wasStopped = service.servedMs === null || (restore?.endedMs ?? 0) >= service.servedMs;
+      const answers = wasStopped || restore?.isRunning ? { ended: 0, errors: 0 } : { ended, errors };
+      service.servedMs = restore?.isRunning ? null : clock.wallMs();
       const isOpen = Object.values(causesOf(service.judgement)).some((detail) => detail !== undefined);
       service.judgement =
         isInMaintenance(target) || (!isOpen && isWatchActing?.(target))
           ? firstJudgement(atMs, plan)
-          : judge(service.judgement, { atMs, plan, replicas, ended, errors: traffic?.get(target)?.errors ?? 0 });
+          : judge(service.judgement, { atMs, plan, replicas, ...answers });
       this.#report(target, service.judgement);
     }
   }

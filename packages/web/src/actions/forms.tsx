@@ -16,7 +16,7 @@ const REPLICAS_LIMIT = 1_000;
 
 const EFFECTS = {
   restart: `Starts the live version again, and builds nothing. Settings that changed go live. ${RERUNS_MIGRATION}`,
-  down: 'Finishes the open requests and stops the service. Its data is kept. It stays down until you start it.',
+  down: 'Finishes the open requests and stops the service. Its data is kept. Visitors get 503 until you start it.',
   maintenance: 'Visitors get a maintenance page with status 503. The app and its workers keep running.',
   'end-maintenance': 'Visitors reach the app again.',
   cancel: 'Cancels the command, and the live version keeps serving. Once the switch has begun, it is too late.',

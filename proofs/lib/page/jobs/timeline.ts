@@ -132,6 +132,11 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await dialog.getByRole('button', { name: 'Restore', exact: true }).click();
   await page.getByText(/The data is restored, and \w+ is live/).waitFor();
   const afterData = await orders();
+  await entryOf('Applied the settings').getByRole('button', { name: 'Applied' }).click();
+  await entryOf('Applied the settings').getByRole('button', { name: 'Go back to this code and data' }).click();
+  const undoneBy = await dialog.locator('.command code').innerText();
+  await dialog.getByRole('button', { name: 'Close' }).click();
+  const lingers = await page.getByText('To undo this').count();
 
   await orders('POST');
   // The freeze keeps the rollback running until the page has shown it.
@@ -154,7 +159,6 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await dialog.getByRole('button', { name: 'Take down' }).click();
   const start = page.getByRole('button', { name: 'Start', exact: true });
   await start.waitFor();
-  const lingers = await page.getByText('To undo this').count();
   await page.getByRole('button', { name: 'Deploy', exact: true }).click();
   const warning = await dialog.getByText(/^This commit failed/).innerText();
   await look('failed-before', tab);
@@ -186,6 +190,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     { holds: afterStart === afterCode, says: `Start brings back what was taken down: ${afterStart}` },
     { holds: warning.endsWith(MARKUP), says: 'Deploy warns of a commit that failed before' },
     { holds: lingers === 0, says: 'the advice to undo a restore goes with the next change' },
+    { holds: undoneBy.includes('_replaced'), says: 'the way forward again takes that version’s own data' },
     { holds: afterData === 'version 1, orders 1', says: `going back to code and data returns both: ${afterData}` },
     { holds: wentLive === deployedAt, says: 'a change of settings keeps the time at which the commit went live' },
     { holds: planted === 0, says: 'subjects, reasons and errors stay text' },

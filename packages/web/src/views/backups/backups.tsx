@@ -1,5 +1,5 @@
 import type { BackupAnswer, BackupTrial } from '@idunn/client';
-import { commitText } from '@idunn/client/timeline';
+import { commitText, wasLiveAt } from '@idunn/client/timeline';
 import { bytes } from '@idunn/client/words';
 import { useState } from 'react';
 import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
@@ -56,8 +56,14 @@ export default function Backups(props: TabProps) {
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
   const mayChange = mayOperate(useSession(), target);
   const { entries } = useTimeline(target, props.version, LINES_SEARCHED);
-  const codeOf = ({ revision: commit }: BackupAnswer): string =>
-    commitText(entries?.find((one) => one.commit === commit) ?? { commit });
+  const holdsRestored = ({ takenAt }: BackupAnswer): boolean => {
+    const last = entries?.find(({ liveAtMs = Infinity }) => liveAtMs <= Date.parse(takenAt));
+    return last !== undefined && !wasLiveAt(last, takenAt);
+  };
+  const codeOf = (backup: BackupAnswer): string =>
+    holdsRestored(backup)
+      ? 'none: a copy of restored, older data'
+      : commitText(entries?.find(({ commit }) => commit === backup.revision) ?? { commit: backup.revision });
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const { schedule, unreadable } = listed.value;
   const button = (label: string, className: string, act: () => void) =>
@@ -102,15 +108,7 @@ export default function Backups(props: TabProps) {
       </Section>
       {own.length > 0 && (
         <Table
-          head={[
-            'When',
-            'Why',
-            'Last live',
-            'Size',
-            'Off-site copy',
-            'Restore test',
-            ...(mayChange ? ['Actions'] : []),
-          ]}
+          head={['When', 'Why', 'Code', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}
         >
           {own.map((one) => (
             <tr key={one.file}>
@@ -118,7 +116,7 @@ export default function Backups(props: TabProps) {
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
               </td>
-              <td className="clipped" data-label="Last live:">
+              <td className="clipped" data-label="Code:">
                 {codeOf(one)}
               </td>
               <td>{bytes(one.bytes)}</td>
@@ -137,7 +135,13 @@ export default function Backups(props: TabProps) {
         </Table>
       )}
       {chosen && (
-        <RestoreDialog status={props.status} backup={chosen} withCode={false} onClose={() => setChosen(null)} />
+        <RestoreDialog
+          status={props.status}
+          backup={chosen}
+          withCode={chosen.kind === 'replaced'}
+          holdsRestored={holdsRestored(chosen)}
+          onClose={() => setChosen(null)}
+        />
       )}
     </>
   );

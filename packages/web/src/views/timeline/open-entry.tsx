@@ -1,5 +1,5 @@
 import type { Backups, Releases } from '@idunn/client';
-import type { TimelineEntry } from '@idunn/client/timeline';
+import { type TimelineEntry, wasLiveAt } from '@idunn/client/timeline';
 import { useState } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useTask } from '../../actions/task.tsx';
@@ -76,11 +76,8 @@ function BackToData({ entry, status, version }: EntryProps) {
   const may = mayOperate(useSession(), target);
   if (listed === null) return null;
   if (!listed.ok) return <p className="muted">{listed.refusal.reason}</p>;
-  const { liveAtMs = 0, replacedAtMs = Infinity } = entry;
   const backup = listed.value.backups.find(({ file, revision, takenAt }) =>
-    entry.backup
-      ? file === entry.backup
-      : revision === entry.commit && Date.parse(takenAt) >= liveAtMs && Date.parse(takenAt) <= replacedAtMs,
+    entry.backup ? file === entry.backup : revision === entry.commit && wasLiveAt(entry, takenAt),
   );
   if (backup === undefined)
     return <p className="muted">You cannot go back to its data, because no backup of that time is kept here.</p>;
