@@ -83,7 +83,7 @@ export function examine(asked: Examination): Answer<Examined> {
     ...stores.map((one) => posix.join(stateRoot, one.path)),
   ];
   const grants = {
-    Source: `${facts.ref.replace('refs/heads/', '')} of ${facts.repository}: commit ${facts.commit.slice(0, 7)} and later ones`,
+    Source: `${facts.ref.replace('refs/heads/', '')} of ${facts.repository}, ${facts.commit.slice(0, 7)} or newer`,
     Programs: [...new Set(programs)].map((name) => facts.programs[name] ?? name).join(', '),
     ...(proposal.tools && {
       Installs: Object.entries(proposal.tools)

@@ -15,7 +15,7 @@ test('Git reads a path for a session of idunn open, and only an address for an i
   const context = { fleet: { read: async () => null, directory: '/fleet' }, machine: { account: { home: '/home/x' } } };
   const server = Fastify();
   server.addHook('onRequest', async ({ raw, headers }) => {
-    visitors.set(raw, { actor: headers['actor'], tenant: 'local', rights: ['operate'] } as ApiVisitor);
+    visitors.set(raw, { actor: headers['actor'], tenant: 'local', rights: ['operate'] } as unknown as ApiVisitor);
   });
   const parts = { drafting: { context, drivers: { source: { look } } } } as unknown as ApiParts;
   newServiceRoutes(server, parts, async () => ok('known'));

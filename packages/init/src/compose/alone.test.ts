@@ -14,6 +14,7 @@ function proposed(files: Record<string, string>) {
     untracked: [],
     texts: Object.entries(files).map(([path, text]) => ({ path, text })),
     programs: {},
+    network: [],
     engine: { socket: '/run/engine.sock', answers: true },
     controlGroups: true,
   };

@@ -40,9 +40,13 @@ export default function People() {
       {origin === null && (
         <Section
           title="First give the dashboard a domain"
-          hint="People log in with passkeys, which need one. Point a name at this server. Then run this there, or in a repository that deploys to it. It asks before it orders a certificate from Let’s Encrypt."
+          hint="People log in with passkeys, which need one. Point a name at this server, and run:"
         >
           <Command text="idunn dashboard domain idunn.example.org" />
+          <p className="muted">
+            Run it on the server, or in a repository that deploys to it. It asks before it orders a certificate from
+            Let’s Encrypt.
+          </p>
         </Section>
       )}
       {origin && people?.length === 0 && (
