@@ -13,8 +13,7 @@ const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
   [/^(?:admitted-process-lost|process-down)$/, 'Read under Logs why it exited. Idunn restarts it automatically.'],
   [/^(?:presence-lapsed|unhealthy)$/, 'Read its last lines under Logs. If the app hangs, restart it.'],
   [/^errors-after-deployment$/, 'Roll back, or read the errors under Logs and deploy a fix.'],
-  [/^many-errors$/, 'Read the errors under Logs, and deploy a fix. To undo a migration, restore a backup.'],
-  [/^deployment-rolled-back$/, 'Read the errors under Logs, and deploy a fix.'],
+  [/^(?:many-errors|deployment-rolled-back)$/, 'Read the errors under Logs, and deploy a fix.'],
   [/^deployment-failed$/, 'Open the deployment under Timeline to see why, and deploy a fix.'],
   [/^job-failed$/, 'Read the job’s output under Logs, fix the cause, and run it again.'],
 ];

@@ -138,7 +138,7 @@ async function plainWebhook({ page, scope, look, fill, press }: NewForm): Promis
     void json(request).then((body) => {
       const { schema, state } = body as Record<string, string>;
       received.push(`${schema} ${state}`);
-      response.end();
+      return response.end();
     });
   });
   await once(receiver.listen(0, '127.0.0.1'), 'listening');

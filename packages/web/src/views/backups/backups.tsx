@@ -56,13 +56,14 @@ export default function Backups(props: TabProps) {
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
   const mayChange = mayOperate(useSession(), target);
   const { entries } = useTimeline(target, props.version, LINES_SEARCHED);
+  // Such a backup is of data that no code has run on yet, so its time and its commit would both mislead.
   const holdsRestored = ({ takenAt }: BackupAnswer): boolean => {
     const last = entries?.find(({ liveAtMs = Infinity }) => liveAtMs <= Date.parse(takenAt));
     return last !== undefined && !wasLiveAt(last, takenAt);
   };
   const codeOf = (backup: BackupAnswer): string =>
     holdsRestored(backup)
-      ? 'none: a copy of restored, older data'
+      ? 'A copy of the backup that was restored just before'
       : commitText(entries?.find(({ commit }) => commit === backup.revision) ?? { commit: backup.revision });
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const { schedule, unreadable } = listed.value;
@@ -108,16 +109,21 @@ export default function Backups(props: TabProps) {
       </Section>
       {own.length > 0 && (
         <Table
-          head={['When', 'Why', 'Code', 'Size', 'Off-site copy', 'Restore test', ...(mayChange ? ['Actions'] : [])]}
+          head={[
+            'When',
+            'Why and which code',
+            'Size',
+            'Off-site copy',
+            'Restore test',
+            ...(mayChange ? ['Actions'] : []),
+          ]}
         >
           {own.map((one) => (
             <tr key={one.file}>
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
-              </td>
-              <td className="clipped" data-label="Code:">
-                {codeOf(one)}
+                <small className="second-line muted">{codeOf(one)}</small>
               </td>
               <td>{bytes(one.bytes)}</td>
               <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>
@@ -127,7 +133,7 @@ export default function Backups(props: TabProps) {
               {mayChange && (
                 <td>
                   {button('Test on a copy', 'small', () => test(one))}{' '}
-                  {button('Restore', 'small danger', () => setChosen(one))}
+                  {!holdsRestored(one) && button('Restore', 'small danger', () => setChosen(one))}
                 </td>
               )}
             </tr>
@@ -139,7 +145,6 @@ export default function Backups(props: TabProps) {
           status={props.status}
           backup={chosen}
           withCode={chosen.kind === 'replaced'}
-          holdsRestored={holdsRestored(chosen)}
           onClose={() => setChosen(null)}
         />
       )}

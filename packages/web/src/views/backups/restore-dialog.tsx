@@ -1,4 +1,4 @@
-import { short } from '@idunn/client/words';
+import { commitText } from '@idunn/client/timeline';
 import { useRef, useState } from 'react';
 import { startTask } from '../../actions/task.tsx';
 import { FormDialog } from '../../components/form.tsx';
@@ -8,14 +8,8 @@ import { checkRestore, type Restore, restore } from './restore.ts';
 /** Names the task of a service's backups. `useTask` with this key gives a restore's progress and outcome. */
 export const backupTask = (target: string): string => `backups ${target}`;
 
-interface DialogProps {
-  /** The backup was taken right after a restore, so its data is older than its time. */
-  readonly holdsRestored?: boolean;
-  readonly onClose: () => void;
-}
-
 /** Restores one of the service's listed backups. `withCode` is the first choice, which the person can change. */
-export function RestoreDialog({ onClose, holdsRestored, ...first }: Restore & DialogProps) {
+export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClose: () => void }) {
   const { target, admitted } = first.status;
   const { revision, takenAt, file, parts = [], flaws } = first.backup;
   const [wantsCode, setWantsCode] = useState(first.withCode);
@@ -39,17 +33,14 @@ export function RestoreDialog({ onClose, holdsRestored, ...first }: Restore & Di
           ). {admitted && 'Visitors get status 503 while the data is replaced.'}
         </span>
       </p>
-      {holdsRestored && (
-        <p className="notice bad">It loses more: this is a copy of an older backup that had just been restored.</p>
-      )}
       <p>Idunn first keeps the present data as a backup “Before a restore”. Restore that one to undo this.</p>
       {parts.length > 0 && <p>Not restored with it: {parts.map((part) => part.target).join(', ')}.</p>}
       {flaws.length > 0 && <p className="notice warn">This backup is not exact: {flaws.join('; ')}</p>}
       {isOtherCode && (
         <label>
           <input type="checkbox" checked={wantsCode} onChange={(event) => setWantsCode(event.target.checked)} /> Also
-          deploy the code that was live then, <code>{short(revision)}</code>, with today’s variables. Otherwise the live
-          code runs on the old data, and does not migrate it.
+          deploy the code that was live then, <code>{commitText({ commit: revision })}</code>, with today’s variables.
+          Otherwise the live code runs on the old data, and does not migrate it.
         </label>
       )}
     </FormDialog>

@@ -1,6 +1,6 @@
 // The requests of `idunn restore`, with and without `--with-code`.
 import type { Answer, BackupAnswer, BackupTrial, TargetStatus } from '@idunn/client';
-import { short } from '@idunn/client/words';
+import { commitText } from '@idunn/client/timeline';
 import { type ReportProgress, runCommand, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 
@@ -60,7 +60,7 @@ export async function restore({ status, backup, withCode }: Restore, report: Rep
   const undo = isKept ? 'To undo this, restore the newest backup “Before a restore”.' : phases.at(-1)?.note;
   const notes = [undo, ...(result?.warnings ?? [])].join(' ');
   if (!withCode) return { tone: 'good', text: `The data is restored. ${notes}` };
-  const commit = short(backup.revision);
+  const commit = commitText({ commit: backup.revision });
   report(`Deploying ${commit} on the restored data…`);
   const up = await runCommand({ kind: 'up', target, ref: backup.revision });
   if (up.ok) return { tone: 'good', text: `The data is restored, and ${commit} is live. ${notes}` };
