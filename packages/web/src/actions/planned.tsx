@@ -181,6 +181,7 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
       </label>
       {wanted && <small className="muted sentence">{factsOf(wanted)}</small>}
       {refused && <Refusal refusal={refused.refusal} />}
+      {planned?.ok === false && releases.length > 2 && <p>You can also choose another version above.</p>}
       {listed?.ok && to === undefined && <p className="notice">{why}</p>}
       {may && !refused && planned === null && (listed === null || to !== undefined) && <Planning />}
       {planned?.ok && (

@@ -34,6 +34,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
         </span>
       </p>
       <p>Idunn first keeps the present data as a backup “Before a restore”. Restore that one to undo this.</p>
+      {request.withCode && <p>Keep this page open until {target} is live again. Otherwise it stays down.</p>}
       {parts.length > 0 && <p>Not restored with it: {parts.map((part) => part.target).join(', ')}.</p>}
       {flaws.length > 0 && <p className="notice warn">This backup is not exact: {flaws.join('; ')}</p>}
       {isOtherCode && (
