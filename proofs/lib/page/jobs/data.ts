@@ -38,8 +38,13 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
 
   await press(row('Before a restore'), 'Restore');
   await page.getByLabel('Type diary').fill(target);
-  await submit(page, 'Restore', 'The data is restored.');
+  await submit(page, 'Restore', 'is live. To undo this');
   const undone = await served();
+
+  await press(row('On request'), 'Restore');
+  await page.getByLabel('Type diary').fill(target);
+  await submit(page, 'Restore', 'The data is restored.');
+  const dataAlone = await served();
 
   const taken = await fleet.idunn('backup', target, '--reason', MARKUP, '--json');
   const { file: path } = JSON.parse(taken.out) as { file: string };
@@ -61,7 +66,8 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     claims: [
       claim('a restore asks for the name of the service', needsName),
       claim('a restore brings back the data and its code', restored === '1 a'),
-      claim('the backup before a restore undoes it', undone === '1 ab'),
+      claim('the backup before a restore undoes it, with its code', undone === '2 ab'),
+      claim('a restore of the data alone keeps the live code', dataAlone === '2 a'),
       claim(
         'the id of a backup is of no use to another service',
         !claimed.ok && claimed.refusal.reason.includes('of its own'),

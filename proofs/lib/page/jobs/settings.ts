@@ -86,7 +86,7 @@ export const jobs: PageJobs = async ({ fleet, open, look, quick }) => {
   await submit(page, 'Remove', LIVE);
   await press(page.getByRole('row', { name: 'BROKEN not used' }), 'Remove BROKEN');
   await fill('to confirm', 'diary');
-  await submit(page, 'Remove', LIVE);
+  await submit(page, 'Remove', 'The secret BROKEN is deleted.');
   claims.push(
     claim('a removed secret can be deleted', !JSON.stringify(await fleet.client.secrets('diary')).includes('BROKEN')),
   );

@@ -2,6 +2,7 @@
 import type { Answer, ChangeVariablesRequest, SecretChanges, VariableChanges } from '@idunn/client';
 import { runCommand, startTask, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
+import { showTask } from '../../components/tasks.ts';
 
 /** A command for any service of the fleet invalidates the preconditions of an attempt. */
 const DEPLOY_ATTEMPTS = 8;
@@ -53,4 +54,10 @@ export async function saveSecret(
     return restarts && saved.value.changes[0]?.inUse ? outcomeOf(await runCommand({ kind: 'restart', target })) : LATER;
   });
   return saved;
+}
+
+export async function deleteSecret(target: string, name: string): Promise<Answer<unknown>> {
+  const deleted = await post(`/v1/targets/${target}/secrets/remove`, { name });
+  if (deleted.ok) showTask(variablesTask(target), { tone: 'good', text: `The secret ${name} is deleted.` });
+  return deleted;
 }

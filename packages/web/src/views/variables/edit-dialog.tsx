@@ -1,10 +1,9 @@
 import type { Answer } from '@idunn/client';
 import { useState } from 'react';
 import { RERUNS_MIGRATION } from '../../actions/consequences.ts';
-import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 import type { TabProps } from '../service/bits.tsx';
-import { saveSecret, saveVariables } from './apply.ts';
+import { deleteSecret, saveSecret, saveVariables } from './apply.ts';
 import type { VariableRow } from './rows.ts';
 import { secrecyIn, seemsSecret } from './secrecy.ts';
 
@@ -43,7 +42,7 @@ export function EditDialog({
     const deploys = fields.has('deploys');
     // A pasted key often brings its line's end along.
     const text = value.replace(/^(.+)\n$/, '$1');
-    if (kind === 'unused') return post(`/v1/targets/${target}/secrets/remove`, { name });
+    if (kind === 'unused') return deleteSecret(target, name);
     if (kind === 'file') return saveSecret(target, name, text, deploys);
     if (verb === 'Paste') return saveVariables(target, { variables: [], envText: value, secret, plain, deploys });
     return saveVariables(target, { variables: [{ name, value: verb === 'Remove' ? null : text }], secret, deploys });
