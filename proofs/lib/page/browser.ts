@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { AxeResults } from 'axe-core';
 import { type Browser, chromium, type Page, type Request } from 'playwright-core';
@@ -8,6 +9,7 @@ const AXE = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js'
 const STREAMS = /\/v1\/(?:live|events)|follow|[?&]after=/;
 const SETTLE_LIMIT_MS = 60_000;
 const QUIET_FRAMES = 4;
+const IDLE = { usedMs: 50, withinMs: 500, looks: 20 };
 
 /**
  * Playwright's debugger makes V8 take stack traces, for which it would parse whole scripts again on the page's thread.
@@ -15,6 +17,19 @@ const QUIET_FRAMES = 4;
  */
 export const launchBrowser = (): Promise<Browser> =>
   chromium.launch({ executablePath: CHROMIUM, args: ['--js-flags=--no-enable-lazy-source-positions'] });
+
+/** A new window of Chromium loads pages of its own, such as the address bar's, which take both cores for a while. */
+export async function whenIdle(browser: Browser): Promise<void> {
+  const session = await browser.newBrowserCDPSession();
+  const usedMs = async (): Promise<number> =>
+    (await session.send('SystemInfo.getProcessInfo')).processInfo.reduce((sum, one) => sum + one.cpuTime * 1_000, 0);
+  for (let looks = 0; looks < IDLE.looks; looks += 1) {
+    const before = await usedMs();
+    await setTimeout(IDLE.withinMs);
+    if ((await usedMs()) - before <= IDLE.usedMs) break;
+  }
+  await session.detach();
+}
 
 export interface Tab {
   readonly page: Page;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { LiveMessage, Status, TargetHealth, TargetStatus } from '@idunn/client';
 import { liveMessage } from '@idunn/schemas';
 import type { Browser } from 'playwright-core';
-import { axe, openTab } from './browser.ts';
+import { axe, openTab, whenIdle } from './browser.ts';
 import { preview } from './preview.ts';
 import { lookAtRare, rareStates } from './rare.ts';
 
@@ -105,6 +105,7 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
   const longTasks = (): Promise<number[]> => page.evaluate('fourFrames().then(() => longTasks.splice(0))');
   try {
     await page.addInitScript(INSTRUMENTS);
+    await whenIdle(browser);
     await page.goto('/');
     await page.evaluate(`drawn('.needs', 'service-0000')`);
     const load = await longTasks();
