@@ -1,6 +1,6 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
 export { uniqueUser, useradd } from './accounts.ts';
-export { closedDirectory, openDirectoryOf } from './closed.ts';
+export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';
 export { proposeAlone } from './compose/alone.ts';
 export { type ComposeRequest } from './compose/files.ts';
 export { proposeWithParts } from './compose/translate.ts';

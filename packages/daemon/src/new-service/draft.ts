@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
 import type { CommitView } from '@idunn/drivers';
 import {
+  dataDirectoryOf,
   freePort,
   isFreePort,
-  openDirectoryOf,
   quoted,
   RECIPE,
   readEngine,
@@ -115,7 +115,7 @@ async function draftCommit(
   const controlGroups = drivers.hosts.local.hasControlGroups;
   const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
   const { user } = context.machine;
-  const data = (await openDirectoryOf(fleet, user.uid === 0)) ?? fleet;
+  const data = await dataDirectoryOf(fleet, user.uid === 0);
   const asked: Examination = { wishes, facts, committed, fleet, data, port, access, user };
   const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
   if (!examined.ok) return examined;

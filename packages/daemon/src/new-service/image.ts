@@ -1,10 +1,10 @@
 import type { ServiceWishes } from '@idunn/client';
 import {
   DAILY_BACKUPS,
+  dataDirectoryOf,
   imageBindingText,
   imageServiceOf,
   nameOfImage,
-  openDirectoryOf,
   readEngine,
   registrySecretOf,
   stateRootOf,
@@ -63,8 +63,7 @@ export async function draftImage(
       'Fill in “Container port”.',
     );
   const users = machine.user.uid === 0 ? [uniqueUser(fleet.directory, target)] : [];
-  const open = await openDirectoryOf(fleet.directory, machine.user.uid === 0);
-  const stateRoot = stateRootOf(open ?? fleet.directory, target);
+  const stateRoot = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
   const binding = withVariables(
     imageBindingText({ ...service, target, args }, { stateRoot, port, users }),
     wishes.variables,

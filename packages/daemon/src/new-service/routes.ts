@@ -10,6 +10,8 @@ import type { DraftDeps, draftService } from './draft.ts';
 
 const WAITING_LIMIT = 8;
 const ENTRIES_LIMIT = 500;
+/** `idunn add` sends the work tree's recipe along. */
+const WITH_RECIPE_LIMIT_BYTES = 524_288;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
 
 type EntryFields = Partial<Record<'outcome' | 'digest' | 'phase' | 'transaction', string>>;
@@ -55,7 +57,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
   serve('startEmpty', { knows }, async ({ params, body, by }) =>
     (await servers()).startEmpty(parts, { ...body, ...params, ...(await by()) }),
   );
-  serve('addServer', { knows, bodyLimit: 524_288 }, async ({ params, body, by }) => {
+  serve('addServer', { knows, bodyLimit: WITH_RECIPE_LIMIT_BYTES }, async ({ params, body, by }) => {
     const [{ addServer }, request] = [
       await import('../servers/add.ts'),
       { ...body, app: params.target, by: await by() },

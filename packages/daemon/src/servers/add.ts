@@ -7,10 +7,10 @@ import {
   type AdditionOrder,
   addition,
   chooseServer,
+  dataDirectoryOf,
   firstPortOf,
   freePort,
   isUnusedServer,
-  openDirectoryOf,
   serverBinding,
   stateRootOf,
   uniqueUser,
@@ -51,6 +51,7 @@ type Plan = Extract<Awaited<ReturnType<typeof planServer>>, { ok: true }>['value
 type Undo = Readonly<{ text: string; unlessFilesIn: string | null }>;
 
 const fileOf = ({ context }: Deps, name: string): string => join(context.fleet.directory, 'bindings', name);
+const undoFileOf = (deps: Deps, target: string): string => fileOf(deps, `.${target}.undo`);
 
 function notWritten(error: unknown): Outcome<never> {
   const remedy = 'Correct that, and add the server again. Idunn edits only tables that have a [header].';
@@ -121,7 +122,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const obstacle = moved && (await whyNotMoved(parts.backups, targets, moved));
   if (obstacle?.ok === false) return declined(obstacle.refusal);
   const isRoot = context.machine.user.uid === 0;
-  const data = (await openDirectoryOf(directory, isRoot)) ?? directory;
+  const data = await dataDirectoryOf(directory, isRoot);
   const [stateRoot, appRoot] = [stateRootOf(data, target), stateRootOf(data, app)];
   const users = text === null && isRoot ? [uniqueUser(directory, target)] : [];
   const port = await freePort(join(directory, 'bindings'), firstPortOf(request));
@@ -161,7 +162,7 @@ async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan):
   const { target, text, before, directories } = plan;
   if (!operator && deps.additions.get(target) === 'adding') return ok('begun');
   if (text === before && (await wasInterrupted(deps, target))) return ok('unchanged');
-  const kept = await replaceFile(fileOf(deps, `.${target}.undo`), JSON.stringify(plan.undo));
+  const kept = await replaceFile(undoFileOf(deps, target), JSON.stringify(plan.undo));
   if (kept.kind === 'failed') return notWritten(kept.because);
   if (text === before) return ok('unchanged');
   if (before !== undefined)
@@ -174,7 +175,7 @@ async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan):
 
 /** Whether an earlier `prepare` still waits for the server's start, so that its undo must stay. */
 async function wasInterrupted(deps: Deps, target: string): Promise<boolean> {
-  const kept = await stat(fileOf(deps, `.${target}.undo`)).catch(() => null);
+  const kept = await stat(undoFileOf(deps, target)).catch(() => null);
   if (kept === null) return false;
   const entries = await deps.parts.history({ subject: target, limit: ENTRIES_LIMIT });
   const earlier = entries.find(({ kind, atMs }) => kind === 'target.admitted' || atMs < kept.mtimeMs);
@@ -183,7 +184,7 @@ async function wasInterrupted(deps: Deps, target: string): Promise<boolean> {
 
 /** A version or port that cannot start must not stay in the binding, unless the only files are of that version. */
 async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promise<Outcome<unknown>> {
-  const file = fileOf(deps, `.${target}.undo`);
+  const file = undoFileOf(deps, target);
   const { text, unlessFilesIn } = JSON.parse(await readFile(file, 'utf8')) as Undo;
   const before = await readFile(fileOf(deps, `${target}.toml`), 'utf8');
   await removeTree(file);
@@ -193,7 +194,7 @@ async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promis
 
 async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, bound, binding } = plan;
-  await removeTree(fileOf(deps, `.${target}.undo`));
+  await removeTree(undoFileOf(deps, target));
   if (binding === bound.document.text) return ok('unchanged');
   await makeStateDirectories(plan.appDirectories);
   const written = await rewriteBinding(bound, binding);

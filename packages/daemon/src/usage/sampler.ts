@@ -167,10 +167,10 @@ export class Sampler {
     // A service may have been removed meanwhile, and its history with it.
     this.#follow();
     // The visitors of a service that is down get errors. Its history shows them, and nothing judges them.
+    const up = new Set(targets.flatMap(({ target }) => (this.#services.has(target) ? target : [])));
     for (const target of this.#deps.bound()) {
       const { ended: _ended, ...counted } = traffic?.get(target) ?? { requests: 0 };
-      const isDown = !this.#services.has(target) || !targets.some((one) => one.target === target);
-      if (counted.requests && isDown) this.#deps.store.add(target, clock.wallMs(), counted);
+      if (counted.requests && !up.has(target)) this.#deps.store.add(target, clock.wallMs(), counted);
     }
     for (const one of targets) {
       const { target, plan, replicas } = one;

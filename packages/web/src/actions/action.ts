@@ -1,3 +1,4 @@
+import type { TargetStatus } from '@idunn/client';
 import { short } from '@idunn/client/words';
 
 export type Action =
@@ -54,6 +55,10 @@ export function labelOf(action: Action): string {
   if (action.verb === 'clear') return `Clear ${action.target === null ? 'global ' : ''}${action.kind}`;
   return LABELS[action.kind];
 }
+
+/** Brings back the commit that served last. `null` unless the service was taken down after it had served. */
+export const startOf = ({ target, down }: TargetStatus): Action | null =>
+  down?.revision && !down.left ? { kind: 'up', target, ref: down.revision, isStart: true } : null;
 
 /** The service whose developers may take the action. A freeze may be the operator's, and so is a rollout's policy. */
 export const scopeOf = (action: Action): string | undefined =>

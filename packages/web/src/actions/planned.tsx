@@ -1,5 +1,4 @@
 import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
-import { commitText } from '@idunn/client/timeline';
 import { isInStages } from '@idunn/client/words';
 import { useEffect, useState } from 'react';
 import { Link } from 'wouter';
@@ -10,13 +9,11 @@ import { useTarget } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import { serviceLink } from '../views/service/bits.tsx';
 import { withoutColours } from '../views/timeline/bits.tsx';
-import { useTimeline } from '../views/timeline/deployments.ts';
+import { useRecentCode } from '../views/timeline/deployments.ts';
 import type { ActionOf } from './action.ts';
 import { Dialog, type FormProps } from './dialog.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
-
-const LINES_SEARCHED = 30;
 
 /** The plan for exactly this `body` and `turn`, never an earlier one. `null` while it loads. */
 function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | null {
@@ -60,7 +57,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
   const may = mayOperate(useSession(), target);
   const [typed, setTyped] = useState(action.ref ?? '');
   const [{ ref, turn }, setAsked] = useState({ ref: typed, turn: 0 });
-  const { entries } = useTimeline(target, '', LINES_SEARCHED);
+  const { entries } = useRecentCode(target);
   const [noCache, setNoCache] = useState(false);
   const planned = usePlan<AnyPlanAnswer>('/v1/plan', may && { target, ref: ref || null }, turn);
   const plan = planned?.ok ? planned.value : null;
@@ -145,9 +142,7 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const [mustChoose] = useState(running === 'deploy' || running === 'rollback');
   const listed = useAnswer<Releases>(`/v1/targets/${target}/releases`);
   const releases = listed?.ok ? listed.value.releases : [];
-  const { entries } = useTimeline(target, '', LINES_SEARCHED);
-  const codeOf = ({ commit, image }: Release): string =>
-    image ?? commitText(entries?.find((one) => one.commit === commit) ?? { commit });
+  const { entries, codeOf } = useRecentCode(target);
   const factsOf = ({ role, admittedAt, reason, transaction }: Release): string => {
     const isOfSettings = entries?.some((one) => one.transaction === transaction && one.isOfSettings);
     return [ROLES[role], isOfSettings && 'new settings', dateTimeText(admittedAt), reason].filter(Boolean).join(' · ');
@@ -174,7 +169,7 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
           {to === undefined && <option value="">Choose one</option>}
           {releases.map((one) => (
             <option key={one.release} value={one.release}>
-              {codeOf(one)} · {factsOf(one)}
+              {one.image ?? codeOf(one.commit)} · {factsOf(one)}
             </option>
           ))}
         </select>

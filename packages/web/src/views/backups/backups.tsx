@@ -1,5 +1,5 @@
 import type { BackupAnswer, BackupTrial } from '@idunn/client';
-import { commitText, wasLiveAt } from '@idunn/client/timeline';
+import { wasLiveAt } from '@idunn/client/timeline';
 import { bytes } from '@idunn/client/words';
 import { useState } from 'react';
 import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
@@ -12,12 +12,11 @@ import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { scheduleText } from '../jobs/schedule.ts';
 import type { TabProps } from '../service/bits.tsx';
-import { useTimeline } from '../timeline/deployments.ts';
+import { useRecentCode } from '../timeline/deployments.ts';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
 import { idOf } from './restore.ts';
 import { backupTask, RestoreDialog } from './restore-dialog.tsx';
 
-const LINES_SEARCHED = 30;
 const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   manual: 'On request',
   scheduled: 'Scheduled',
@@ -55,16 +54,12 @@ export default function Backups(props: TabProps) {
   const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
   const mayChange = mayOperate(useSession(), target);
-  const { entries } = useTimeline(target, props.version, LINES_SEARCHED);
+  const { entries, codeOf } = useRecentCode(target, props.version);
   // Such a backup is of data that no code has run on yet, so its time and its commit would both mislead.
   const holdsRestored = ({ takenAt }: BackupAnswer): boolean => {
     const last = entries?.find(({ liveAtMs = Infinity }) => liveAtMs <= Date.parse(takenAt));
     return last !== undefined && !wasLiveAt(last, takenAt);
   };
-  const codeOf = (backup: BackupAnswer): string =>
-    holdsRestored(backup)
-      ? 'A copy of the backup that was restored just before'
-      : commitText(entries?.find(({ commit }) => commit === backup.revision) ?? { commit: backup.revision });
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const { schedule, unreadable } = listed.value;
   const button = (label: string, className: string, act: () => void) =>
@@ -123,7 +118,9 @@ export default function Backups(props: TabProps) {
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
-                <small className="second-line muted">{codeOf(one)}</small>
+                <small className="second-line muted">
+                  {holdsRestored(one) ? 'A copy of the backup that was restored just before' : codeOf(one.revision)}
+                </small>
               </td>
               <td>{bytes(one.bytes)}</td>
               <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>

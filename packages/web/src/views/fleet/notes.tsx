@@ -4,6 +4,7 @@ import { nameOfActor } from '@idunn/client/timeline';
 import { besideSilence, incidentTitle, podsText, remedyFor, symptomText } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
+import { startOf } from '../../actions/action.ts';
 import { ActionButton, RemedyButtons } from '../../actions/action-button.tsx';
 import { adviceFor } from '../../components/advice.ts';
 import { Ago, Prose } from '../../components/index.ts';
@@ -149,10 +150,8 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
   else if (down && transaction === null) {
     const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
-    const start = !down.left && down.revision && (
-      <ActionButton action={{ kind: 'up', target, ref: down.revision, isStart: true }} small />
-    );
-    add({ title, text: down.reason, children: start || deploy });
+    const start = startOf(status);
+    add({ title, text: down.reason, children: start ? <ActionButton action={start} small /> : deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });
   else if (isNotUp(status) && !first && incidents.length === 0) {
     add({ tone: 'bad', title: 'Not up:', text: 'no deployment got through. Open it to see why.', children: deploy });

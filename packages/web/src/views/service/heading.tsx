@@ -1,7 +1,7 @@
 import type { TargetStatus } from '@idunn/client';
 import { serverStoreOf } from '@idunn/schemas/traits';
 import { Link } from 'wouter';
-import type { Action } from '../../actions/action.ts';
+import { type Action, startOf } from '../../actions/action.ts';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Address } from '../../components/address.tsx';
 import { Ago, Digest, ServiceHealth } from '../../components/index.ts';
@@ -51,10 +51,10 @@ export function Heading({ status, version }: TabProps) {
 
 function Actions({ status }: { readonly status: TargetStatus }) {
   const { target, admitted, static: site, down, incidents } = status;
-  const start = down?.left ? undefined : down?.revision;
+  const start = startOf(status);
   return (
     <div className="row actions">
-      {start && <ActionButton action={{ kind: 'up', target, ref: start, isStart: true }} primary />}
+      {start && <ActionButton action={start} primary />}
       <ActionButton action={{ kind: 'up', target }} primary={!start} />
       {(admitted || site || down || incidents.length > 0) && <ActionButton action={{ kind: 'rollback', target }} />}
       {admitted && <ActionButton action={{ kind: 'restart', target }} />}

@@ -4,6 +4,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { get } from '../../api.ts';
 
 const DAY_MS = 86_400_000;
+const RECENT_LINES = 30;
 /** A deployment has about six entries in a brief history. */
 const PAGE = { perLine: 12, limit: 1_000 } as const;
 /** Each read may make the daemon search weeks of a frequent job's runs. */
@@ -36,6 +37,13 @@ export function useTimeline(subject: string | undefined, version: unknown, lines
   const entries = useMemo(() => (answer?.ok ? timelineOf(answer.value, subject) : null), [answer]);
   const hasMore = answer?.ok === true && (answer.value.next !== null || (entries?.length ?? 0) > lines);
   return { entries, hasMore, refusal: answer?.ok === false ? answer.refusal : null };
+}
+
+/** A service's newest entries. `codeOf` names a commit, with its subject if one of them has it. */
+export function useRecentCode(target: string, version = '') {
+  const { entries } = useTimeline(target, version, RECENT_LINES);
+  const codeOf = (commit: string): string => commitText(entries?.find((one) => one.commit === commit) ?? { commit });
+  return { entries, codeOf };
 }
 
 /** The deployments and rollbacks that went live since `sinceMs`, oldest first. */
