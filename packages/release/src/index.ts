@@ -32,6 +32,7 @@ export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';
 export { type BindingDocument, parseBinding } from './binding/parse.ts';
 export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
+export type { PreviewSettings } from './binding/previews.ts';
 export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isStaticBinding } from './binding/static.ts';
 export { packArchive } from './carry/archive.ts';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { absolutePath, durationMs, HOUR_MS, id, isHostName, port, positive } from '../configuration/fields.ts';
 import { DAY_MS, list, MEBIBYTE } from '../configuration/limits.ts';
+import { span } from '../configuration/span.ts';
 
 export const DEFAULT_HOLD_MS = 2_000;
 export const DEFAULT_HOLD_REQUESTS = 1_024;
@@ -73,6 +74,7 @@ export const route = z.strictObject({
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),
   access_log: z.boolean().optional(),
+  sleep_after: span('1s', '30d').optional(),
   hold_ms: durationMs(60_000).default(DEFAULT_HOLD_MS),
   hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),
   hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),

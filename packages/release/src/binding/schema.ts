@@ -32,6 +32,7 @@ import { generatedShape } from './generated.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { packageShape } from './package.ts';
 import { prebuiltTable } from './prebuilt.ts';
+import { previewShape } from './previews.ts';
 import { endpoint, route } from './route.ts';
 import { launchWordOrSecret, secretTable } from './secrets.ts';
 
@@ -268,6 +269,7 @@ export const bindingShape = {
   retention: retention.default({ releases: 5 }),
   steward: steward.optional(),
   region: region.optional(),
+  ...previewShape,
 } as const;
 
 export type BindingShape = typeof bindingShape;
