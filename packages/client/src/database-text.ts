@@ -1,4 +1,4 @@
-import type { PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import type { Migration, PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
 import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
@@ -40,6 +40,14 @@ export function findingRows({ database, overlap }: NonNullable<TransactionAnswer
   ];
   if (breaksOld.length > 0) return [...rows, ['old version', `must stop first: ${some(breaksOld, '; ')}`]];
   return overlap ? [...rows, ['old version', 'may serve meanwhile: no breaking change was found']] : rows;
+}
+
+/** A migration in one line, short enough for a commit status. */
+export function describeMigration({ oldVersionSurvives: survives, pauseMs }: Migration): string {
+  const old =
+    survives === null ? 'old version not tried' : `old version ${survives ? 'survives it' : 'must stop first'}`;
+  if (pauseMs === null) return `Migration: ${old}; pause not measured`;
+  return `Migration: ${old}; ${pauseMs === 0 ? 'no pause' : `expected pause ${duration(pauseMs)}`}`;
 }
 
 /** From these phases on, the new build may have run with its network and its secrets. */

@@ -10,6 +10,7 @@ export * from './daemon.ts';
 export * from './domains.ts';
 export * from './event.ts';
 export * from './exec.ts';
+export * from './forge.ts';
 export * from './graph.ts';
 export * from './history.ts';
 export * from './incidents.ts';

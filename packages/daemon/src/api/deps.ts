@@ -47,6 +47,7 @@ import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
 import type { DaemonContext } from '../context.ts';
 import type { ExecService } from '../exec/service.ts';
+import type { Forge } from '../forge/forge.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { Hosts } from '../machines/hosts.ts';
@@ -190,6 +191,7 @@ export interface ApiParts {
     follow(transaction: string): () => void;
   };
   readonly polling?: Pick<Poller, 'statusOf'>;
+  readonly forge?: Forge;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
   writes?(

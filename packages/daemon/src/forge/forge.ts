@@ -1,0 +1,20 @@
+import type { Migration } from '@idunn/client';
+import type { Refusal } from '@idunn/kernel';
+
+export interface CommitReport {
+  /** Production's name, also in the report of a preview. */
+  readonly service: string;
+  readonly commit: string;
+  readonly state: 'pending' | 'success' | 'failure';
+  readonly url: string | null;
+  readonly migration?: Migration | null | undefined;
+  /** A status shows only the code, because the reason may quote a program's output. */
+  readonly refusal?: Pick<Refusal, 'code'> | null | undefined;
+}
+
+export interface Forge {
+  /** Calls the listener when a signed webhook says that the service's origin may have changed. */
+  onHint(listener: (service: string) => void): void;
+  /** Sets the status of a preview's commit in the background, if the service has a token. Never throws. */
+  report(report: CommitReport): void;
+}
