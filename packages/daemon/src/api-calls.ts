@@ -80,7 +80,7 @@ export function apiParts(
   certificates: CertificateService,
   telemetry: Telemetry,
   isObserverCurrent: () => boolean,
-): Omit<ApiParts, 'backups' | 'ending' | 'usage'> {
+): Omit<ApiParts, 'backups' | 'ending' | 'sleep' | 'usage'> {
   const { machine, fleet, store, keyring, directories } = context;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();

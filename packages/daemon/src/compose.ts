@@ -166,6 +166,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     backups: backups.parts,
     offsite: backups.offsite,
     usage: sampler,
+    sleep: { isAsleep: () => false, keepAwake: async () => ok(new DisposableStack()) },
     deploymentLogs: drivers.deploymentLogs,
     writes: (target: string, activation?: string) =>
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),

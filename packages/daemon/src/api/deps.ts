@@ -56,6 +56,7 @@ import type { Poller } from '../polling/poller.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';
+import type { SleepParts } from '../sleep/parts.ts';
 import type { ChangeStop } from '../stops.ts';
 import type { TryTarget } from '../try/try-target.ts';
 import type { WhyUntried } from '../try/untried.ts';
@@ -190,6 +191,7 @@ export interface ApiParts {
     statusOf(target: string): DeploymentWatch | undefined;
     follow(transaction: string): () => void;
   };
+  readonly sleep: SleepParts;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly forge?: Forge;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;

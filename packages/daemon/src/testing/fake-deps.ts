@@ -343,6 +343,7 @@ export function fakeParts(engine: EngineApi): ApiParts {
     exportBuild: (build) =>
       Promise.resolve(ok({ ...buildView(build), schema: 'idunn.exported-build/v1', directory: '/cache/exports/aa' })),
     takeBuild: () => Promise.resolve(refused(refusal('builder-unknown', 'nobody signed it'))),
+    sleep: { isAsleep: () => false, keepAwake: async () => ok(new DisposableStack()) },
     usage: {
       history: () => Promise.reject(new Error('not faked')),
       lastHour: () => Promise.resolve(undefined),
