@@ -7,11 +7,12 @@ import type {
   LiveTasks,
   LogReader,
   RouterDriver,
+  ScrubBackup,
   Separation,
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
-import type { HostPort, Plan, ReleaseService, RouteContract } from '@idunn/release';
+import type { HostPort, Plan, ReleaseService, RouteContract, StateContract } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
@@ -44,6 +45,9 @@ export interface LocalHost extends Host {
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
   readonly openBackup?: BackupTrialRunner['open'];
+  readonly scrubBackup?: ScrubBackup;
+  /** The product and major version of a state's database server; `null` if it has none. */
+  readonly serverOf: (state: StateContract) => Promise<Outcome<string | null>>;
   readonly tryBuild?: TryBuild;
   readonly migration?: MigrationPort & { runningBy(tasks: LiveTasks): MigrationPort };
   /** What planning needs to know about this machine. */

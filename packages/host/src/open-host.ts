@@ -9,6 +9,7 @@ import {
   measureHeadroom,
   programPorts,
   removeFleetGroups,
+  serverFor,
   type WorkloadDriverOptions,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
@@ -102,9 +103,11 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     workload: { ...workload, rehearse },
     release,
     ...(tools && { contracts: tools.contracts }),
+    serverOf: async (state) => serverFor(servers, state)?.productOf(state) ?? ok(null),
     ...(migration && {
       backups: { ...backups, tryOut: migration.trials.tryOut },
       openBackup: migration.trials.open,
+      scrubBackup: migration.scrubBackup,
       migration,
     }),
     ...(linux && {

@@ -24,6 +24,8 @@ export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 /** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
 const RECENT_ENTRIES = 100;
 
+const FOR_PREVIEWS = 'a copy for previews, which the next such copy replaces';
+
 export interface BackupOrder {
   readonly target: string;
   readonly kind: 'manual' | 'scheduled';
@@ -107,6 +109,33 @@ export class BackupKeeper {
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
     // Each retry would leave one more.
     for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
+    return taken;
+  }
+
+  /**
+   * The newest backup if it was taken under `commit`, and otherwise a new one. No schedule prunes that, so it replaces
+   * those that earlier previews took.
+   */
+  async forPreview(
+    { target, commit, by }: Readonly<{ target: string; commit: string; by: Requester }>,
+    signal: AbortSignal,
+    onTake: () => void,
+  ): Promise<Outcome<BackupFile>> {
+    const [settings, { fleet, machine }] = [this.settingsOf(target), this.#context];
+    const listed = await this.list(target, settings);
+    if (!listed.ok) return listed;
+    // What a restore replaced may well be broken.
+    const own = listed.value.backups.filter(
+      ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
+    );
+    if (own[0]?.manifest.revision === commit) return ok(own[0]);
+    onTake();
+    const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
+    const taken = await this.#take(order, signal, settings, {
+      takenAt: new Date(machine.clock.wallMs()).toISOString(),
+    });
+    for (const old of taken.ok ? own : [])
+      if (old.manifest.reason === FOR_PREVIEWS && hasOwnName(old)) await this.#delete(target, old.file);
     return taken;
   }
 

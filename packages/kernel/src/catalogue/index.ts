@@ -28,6 +28,7 @@ import { pageErrors } from './page.ts';
 import { policiesErrors } from './policies.ts';
 import { postgresErrors } from './postgres.ts';
 import { preconditionsErrors } from './preconditions.ts';
+import { previewDataErrors } from './preview-data.ts';
 import { readinessErrors } from './readiness.ts';
 import { regionErrors } from './region.ts';
 import { registryErrors } from './registry.ts';
@@ -59,6 +60,7 @@ export const catalogueByRoom = {
   'optional drivers': optionalDriversErrors,
   backup: backupErrors,
   offsite: offsiteErrors,
+  'data of previews': previewDataErrors,
   'static releases': { ...sitePlansErrors, ...sitesErrors, ...siteFlipErrors, ...siteServerErrors },
   migrations: { ...migrationsErrors, ...migrationRunsErrors },
   postgres: postgresErrors,
@@ -100,6 +102,7 @@ const parts = {
   ...connectionErrors,
   ...machinesErrors,
   ...backupErrors,
+  ...previewDataErrors,
   ...offsiteErrors,
   ...sitePlansErrors,
   ...sitesErrors,

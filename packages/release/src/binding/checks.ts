@@ -9,6 +9,7 @@ import { checkProxy } from '../proxies/check.ts';
 import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import { checkGraph } from './check-graph.ts';
+import { checkPreviews } from './check-previews.ts';
 import { checkFirewall } from './firewall.ts';
 import { checkGenerated, generatorOf } from './generated.ts';
 import { checkPackage } from './package.ts';
@@ -52,6 +53,7 @@ export function checkBinding(document: Document, binding: Sections<BindingShape>
     ...checkFirewall(document, binding),
     ...checkRollout(document, binding),
     ...checkBackups(document, binding),
+    ...checkPreviews(document, binding),
   ];
 }
 

@@ -1,6 +1,8 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { neutraliseSqlite } from '../scrub/sqlite.ts';
+import { trimCopy } from '../scrub/trim-copy.ts';
 import { countUnpacked } from './counts.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
@@ -22,6 +24,12 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
       return ok('written');
     case 'count':
       return ok(countUnpacked(orders.copy, orders.state));
+    case 'neutralise':
+      neutraliseSqlite(orders.copy, orders.state, orders.statements);
+      return ok('written');
+    case 'trim':
+      await trimCopy(orders);
+      return ok('written');
     case 'plan-part':
       return ok(await planPart(orders));
     case 'pack-part':

@@ -1,6 +1,8 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import type { StateContract } from '@idunn/release';
+import type { NamedStatements } from '../scrub/sqlite.ts';
+import type { TrimOrders } from '../scrub/trim-copy.ts';
 import type { BackupCounts } from './counts.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
@@ -20,6 +22,8 @@ export type ArchiverOrders =
     }
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
+  | Readonly<{ kind: 'neutralise'; copy: string; state: StateContract; statements: NamedStatements }>
+  | ({ readonly kind: 'trim' } & TrimOrders)
   | ({ readonly kind: 'plan-part' } & PartsOrders)
   | ({ readonly kind: 'pack-part'; readonly copy: string; readonly name: string } & PartsOrders)
   | ({ readonly kind: 'find-changes' } & PartsOrders)
@@ -37,6 +41,8 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   unpack: BackupManifest;
   rows: 'written';
   count: BackupCounts;
+  neutralise: 'written';
+  trim: 'written';
   'plan-part': 'changed' | 'unchanged' | 'none';
   'pack-part': 'written';
   'find-changes': 'changed' | 'none';
@@ -50,6 +56,8 @@ const FAILURES = {
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
   count: ['backup-unreadable', 'The backup could not be counted'],
+  neutralise: ['scrub-failed', 'The scrub failed'],
+  trim: ['scrub-failed', 'The copy could not be rewritten without its old rows'],
   'plan-part': ['backup-failed', 'The files could not be compared with the last backup'],
   'pack-part': ['backup-failed', 'The backup could not be packed'],
   'find-changes': ['backup-failed', 'The files could not be compared with the last backup'],

@@ -31,6 +31,8 @@ export interface TaskRun {
   readonly id: string;
   readonly change: StateChange;
   readonly log: string;
+  /** Runs in the place of the change's programs. It is found in the release as that of `idunn exec` is. */
+  readonly command?: { readonly name: string; readonly argv: readonly string[]; readonly timeoutMs: number };
   /** A copy of the state, which the programs see in its place. */
   readonly copy?: OverlaidCopy;
   /** Without a `socket` this is the live database, and the programs get the network. */
@@ -51,6 +53,12 @@ export interface MigrationStep {
   readonly name: string;
   readonly launch: LaunchContract;
   readonly timeoutMs: number;
+}
+
+/** The step of a run's `command`. An image's own entry point would take the command for its arguments. */
+export function commandStepOf({ launch }: Plan, { name, timeoutMs }: NonNullable<TaskRun['command']>): MigrationStep {
+  const program = launch.program.kind === 'image' ? { ...launch.program, entrypoint: [] } : launch.program;
+  return { name, timeoutMs, launch: companionLaunch(launch, { program, args: [] }) };
 }
 
 export function programStepsOf({

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DumpBytes } from '../server/packings.ts';
@@ -8,7 +9,7 @@ import type { ServerPlaces } from '../server/temporary.ts';
 import type { LoadedDump } from '../store/server-port.ts';
 import type { MysqlDatabase } from './access.ts';
 import { hasErrno, openSession, quote, withSession } from './connection.ts';
-import { runDump, tablesOf } from './dump.ts';
+import { runDump, tablesOf, WHOLE } from './dump.ts';
 import { remedyFor } from './faults.ts';
 import { loadBeside } from './load.ts';
 import { openLogin } from './logins.ts';
@@ -100,7 +101,7 @@ export async function emptyCopy(
 /** `ServerStorePort.onLoadedDump`, once the live server has answered. */
 export async function withLoadedDump<T>(
   { places }: CopyDeps,
-  { source, likeness, file }: Readonly<{ source: MysqlDatabase; likeness: Likeness; file: string | null }>,
+  { source, likeness, file }: Readonly<{ source: MysqlDatabase; likeness: Required<Likeness>; file: string | null }>,
   signal: AbortSignal,
   work: (loaded: LoadedDump) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
@@ -128,6 +129,20 @@ export async function withLoadedDump<T>(
     rows,
     warnings: [],
     open: async () => ({ ...login, MYSQL_DATABASE: db.name }),
+    inTransaction: (use) =>
+      withSession(
+        { ...db.admin, database: db.name },
+        async (session) => {
+          await session.query('BEGIN');
+          await use(async (script) => {
+            const bytes = Readable.from([Buffer.from(`${script}\n;`)]);
+            for await (const { text } of statementsOf(bytes)) await session.query(text);
+          });
+          await session.query('COMMIT');
+        },
+        { sendsBytes: true, signal },
+      ),
+    dumpTo: (to) => runDump(db, likeness.live.dump, { file: to, words: [...WHOLE, db.name], signal }),
   });
 }
 

@@ -70,16 +70,14 @@ export async function findMysqlProgram(
 
 /** How a client program reaches a server. The password is in its environment, and never in an argument. */
 export function clientWords({ product }: MysqlVersion, address: MysqlAddress) {
-  const { host, port, user, password, authority } = address;
+  const { host, port, user, password, authority, socket } = address;
   const mode = tlsModeOf(address);
   // MariaDB's clients can demand TLS only by verifying the certificate.
   const verifies = mode.startsWith('VERIFY') ? '' : 'skip-';
   const ofMariadb = mode === 'DISABLED' ? ['--skip-ssl'] : ['--ssl', `--${verifies}ssl-verify-server-cert`];
   const argv = [
     '--no-defaults',
-    '--protocol=tcp',
-    `--host=${host}`,
-    `--port=${port}`,
+    ...(socket ? ['--protocol=socket', `--socket=${socket}`] : ['--protocol=tcp', `--host=${host}`, `--port=${port}`]),
     `--user=${user}`,
     ...(product === 'MariaDB' ? ofMariadb : [`--ssl-mode=${mode}`, '--get-server-public-key']),
     ...(authority && verifies === '' ? [`--ssl-ca=${authority}`] : []),

@@ -17,6 +17,7 @@ import { remedyFor } from './faults.ts';
 import { checkFit } from './fitness.ts';
 import { openMysqlDump } from './load.ts';
 import { lockOut, loginOf, openLogin } from './logins.ts';
+import { versionOf } from './programs.ts';
 import { dropIncoming, loadingOf, restoreOf, whyBusy } from './restore.ts';
 import { dropAll, ensureRow, ownRow } from './row.ts';
 import { withTrialCopy } from './trial.ts';
@@ -76,6 +77,14 @@ export function createMysqlStore(deps: MysqlStoreDeps): ServerStorePort {
         return likeness.ok ? withLoadedDump(deps, { source, likeness: likeness.value, file }, signal, work) : likeness;
       }),
     onEmptyDatabase: (state, signal, work) => withEmptyDatabase(deps, access.withoutServer(state), signal, work),
+    productOf: (state) =>
+      access.use(state, async ({ session }) => {
+        const version = await versionOf(session);
+        if (!version.ok) return version;
+        const { product, major, minor } = version.value;
+        // MariaDB is the machine's own package, in whichever version that has.
+        return ok(product === 'MySQL' ? `mysql:${major}.${minor}` : 'mariadb');
+      }),
     remedyFor,
     migrationOf(grant, directory) {
       const state = stateOf(grant.plan);

@@ -1,13 +1,16 @@
+import { ok } from '@idunn/kernel';
 import { stateOf } from '../backups/stores.ts';
 import { readBareDump } from '../server/bare-dump.ts';
 import { loadBackup } from '../server/load-backup.ts';
 import type { ServerStorePort } from '../store/server-port.ts';
+import { inSession, orRefusal } from './connection.ts';
 import { remedyForExtension, whyExtensionLost } from './extensions.ts';
 import { liveDatabaseOf } from './live-database.ts';
 import { openDumpFile } from './loading/formats.ts';
+import { majorOf } from './programs.ts';
 import { withEmptyDatabase } from './rehearsal/empty-database.ts';
 import { withLoadedDump } from './rehearsal/from-backup.ts';
-import type { DatabaseDeps } from './rehearsal/source.ts';
+import { type DatabaseDeps, LIVE_SESSION } from './rehearsal/source.ts';
 import { inStages } from './rehearsal/stages.ts';
 import { trialDatabaseOf } from './rehearsal/trial-database.ts';
 import { DatabaseRestore, dropIncoming } from './restore.ts';
@@ -36,6 +39,10 @@ export function createPostgresStore(deps: DatabaseDeps): ServerStorePort {
       ),
     onLoadedDump: (order, signal, work) => withLoadedDump(deps, order, signal, work),
     onEmptyDatabase: (...asked) => withEmptyDatabase(deps, ...asked),
+    async productOf(state) {
+      const url = await servers.adminUrl(state);
+      return url.ok ? orRefusal(async () => ok(`postgres:${await inSession(url.value, majorOf, LIVE_SESSION)}`)) : url;
+    },
     remedyFor: remedyForExtension,
     migrationOf: (grant, directory) => liveDatabaseOf(servers, grant, directory),
     undoOf: (state) => new DatabaseUndo(deps, state),

@@ -43,6 +43,8 @@ export interface ServerStorePort extends StorePort, DatabaseLogins {
     signal: AbortSignal,
     work: (access: DatabaseAccess) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>>;
+  /** The live server's product and major version, as `source.server` names them. */
+  productOf(state: StateContract): Promise<Outcome<string>>;
   /** The remedy for a migration whose output shows a known fault, or `null`. */
   remedyFor(output: string, state: StateContract): string | null;
   /** `directory` is private, and outlasts a crash. */
@@ -103,6 +105,10 @@ export interface LoadedDump {
   readonly warnings: readonly string[];
   /** The variables that lead a person's client there. Row-level security hides nothing from it. */
   open(): Promise<Record<string, string>>;
+  /** Commits if `work` resolves. A text for `run` may have several statements. */
+  inTransaction(work: (run: (text: string) => Promise<unknown>) => Promise<void>): Promise<void>;
+  /** Dumps the database as it is now, as a backup would. It replaces `file`. */
+  dumpTo(file: string): Promise<void>;
 }
 
 /** One grant's access to the live database. */

@@ -1,5 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { LaunchContract } from '@idunn/release';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import { executedWords } from '../program-file.ts';
@@ -20,6 +21,18 @@ export const imageCommandWords = (request: Command, own: LaunchWords): LaunchWor
   argv: [own.argv[0], ...(request.command.length === 0 ? ['sh'] : request.command)],
   environment: { ...own.environment, ...ownVariables(request) },
 });
+
+/** The words of a task that runs `command` in the place of its launch's program, if there is one. */
+export function withCommand(
+  command: readonly string[] | undefined,
+  run: string,
+  launch: LaunchContract,
+  own: LaunchWords,
+): Outcome<LaunchWords> {
+  if (command === undefined) return ok(own);
+  const request = { run, command, terminal: null };
+  return launch.program.kind === 'image' ? ok(imageCommandWords(request, own)) : commandWords(request, own);
+}
 
 /** The operator's command, with the program's working directory and environment. */
 export function commandWords(request: Command, { argv: [own], environment, cwd }: LaunchWords): Outcome<LaunchWords> {

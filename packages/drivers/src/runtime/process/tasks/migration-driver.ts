@@ -2,13 +2,15 @@ import { join } from 'node:path';
 import type { MigrationPort } from '@idunn/authority';
 import { type MigrationDriverOptions, Migrations } from '../../../state/migration/driver.ts';
 import { type BackupTrialRunner, backupTrialRunner } from '../../../state/migration/try-backup.ts';
+import { backupScrubber, type ScrubBackup } from '../../../state/scrub/scrub-backup.ts';
 import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 
 /** Creates the migration port, with this runtime to run its programs. */
 export function createMigrationDriver(
   options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
-): MigrationPort & Pick<Migrations, 'runningBy'> & { readonly trials: BackupTrialRunner } {
+): MigrationPort &
+  Pick<Migrations, 'runningBy'> & { readonly trials: BackupTrialRunner; readonly scrubBackup: ScrubBackup } {
   const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
   const deps = { ...options, programs, clock: options.options.clock };
-  return Object.assign(new Migrations(deps), { trials: backupTrialRunner(deps) });
+  return Object.assign(new Migrations(deps), { trials: backupTrialRunner(deps), scrubBackup: backupScrubber(deps) });
 }

@@ -6,6 +6,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import type { Plan, ReleasePort } from '@idunn/release';
 import { stateOf } from '../../../state/backups/restore.ts';
 import {
+  commandStepOf,
   type MigrationStep,
   type MigrationTasks,
   type PreparedTasks,
@@ -32,6 +33,7 @@ import { firstLinesOf, linesOf, wholeLog, withKeptLog } from '../../logs/failure
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { SeparateUsers } from '../../supervisor/port.ts';
 import { throughLoopback } from '../database-relay/addresses.ts';
+import { withCommand } from '../exec/command.ts';
 import { closeOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
@@ -96,12 +98,12 @@ export class MigrationPrograms implements MigrationTasks {
     return steps.ok ? ok({ count: steps.value.length, run: (signal) => this.#run(run, steps.value, signal) }) : steps;
   }
 
-  async #prepare({ id, change, log, copy, database }: TaskRun): Promise<Outcome<readonly Ready[]>> {
-    if (programStepsOf(change).length === 0) return ok([]);
+  async #prepare({ id, change, log, copy, database, command: own }: TaskRun): Promise<Outcome<readonly Ready[]>> {
+    if (own === undefined && programStepsOf(change).length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
     const plan = await withDynamicUsers(this.#deps, change.plan, change.release);
     if (!plan.ok) return plan;
-    const steps = programStepsOf({ ...change, plan: plan.value });
+    const steps = own ? [commandStepOf(plan.value, own)] : programStepsOf({ ...change, plan: plan.value });
     const { target, launch, transition } = plan.value;
     const state = stateOf(plan.value);
     const runs = chooseUser(launch, state, []);
@@ -159,7 +161,9 @@ export class MigrationPrograms implements MigrationTasks {
       const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
-      const command = { ...filled.value, environment };
+      const words = withCommand(own?.argv, id, step.launch, { ...filled.value, environment });
+      if (!words.ok) return words;
+      const command = words.value;
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
       // With a store's server the live run has the network, and so a hosted Redis.
       const replacesHosted = login?.socket !== undefined && confined.bubblewrap !== null;
@@ -243,7 +247,11 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   /** Returns how the step failed; `null` if it succeeded. */
-  async #step({ log }: TaskRun, { launch, timeoutMs, run }: Ready, signal: AbortSignal): Promise<string | null> {
+  async #step(
+    { log, command }: TaskRun,
+    { launch, timeoutMs, run }: Ready,
+    signal: AbortSignal,
+  ): Promise<string | null> {
     const { timers } = this.#deps.options;
     const logs = new LogKeeper(timers);
     const limits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
@@ -257,7 +265,8 @@ export class MigrationPrograms implements MigrationTasks {
     if (!ended.ok) return `did not start: ${ended.refusal.reason}`;
     const exit = ended.value;
     if (exit === null) {
-      return signal.aborted ? 'was withdrawn' : `was killed after ${timeoutMs} ms (its timeout_ms in the recipe)`;
+      const limit = command ? '' : ' (its timeout_ms in the recipe)';
+      return signal.aborted ? 'was withdrawn' : `was killed after ${timeoutMs} ms${limit}`;
     }
     return exit.code === 0 ? null : `ended with ${exit.code === null ? exit.signal : `exit code ${exit.code}`}`;
   }

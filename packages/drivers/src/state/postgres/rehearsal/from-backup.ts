@@ -4,7 +4,7 @@ import type { StateContract } from '@idunn/release';
 import type { LoadedDump } from '../../store/server-port.ts';
 import { identifier, inSession, orRefusal } from '../connection.ts';
 import { countRows } from '../count-rows.ts';
-import { libpqVariables } from '../dump.ts';
+import { dumpDatabase, libpqVariables } from '../dump.ts';
 import { loadDatabase } from '../load.ts';
 import { createDatabase } from './empty-database.ts';
 import { type DatabaseDeps, sourceOf } from './source.ts';
@@ -52,5 +52,13 @@ export async function withLoadedDump<T>(
       await inSession(admin, (session) => session.query(`ALTER ROLE ${own} BYPASSRLS`));
       return { ...libpqVariables(url), DATABASE_URL: url };
     },
+    inTransaction: (use) =>
+      inSession(url, async (session) => {
+        // The database's own settings are meant for its program.
+        await session.query('BEGIN READ WRITE; SET LOCAL statement_timeout = 0');
+        await use((text) => session.query(text));
+        await session.query('COMMIT');
+      }),
+    dumpTo: (to) => dumpDatabase(programs, server.urlOf(database), { file: to, signal }),
   });
 }
