@@ -14,6 +14,7 @@ import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
 import {
   installCompose,
+  installGitea,
   installMoto,
   installMysql,
   installNomad,
@@ -116,6 +117,7 @@ async function verify() {
     installRegionTools();
     if (all || ci || suites.length > 0) {
       installCompose();
+      installGitea();
       installMoto();
       installNomad();
       installPostgres();

@@ -64,6 +64,8 @@ export function installWasmTools() {
 
 export const installCompose = () => installFromConda('compose', { 'docker-compose': 'docker-compose' });
 
+export const installGitea = () => installFromConda('gitea', { gitea: 'gitea' });
+
 export const installNomad = () => installFromConda('nomad', { nomad: 'nomad=1.11' });
 
 /** Installs moto, an emulator of AWS. Its `server` extra would bring the libraries of every other service too. */

@@ -129,6 +129,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       stream('readAccessLog', { of: target, query, signal }),
     setStop: call('setStop'),
     setMaintenance: call('setMaintenance'),
+    makeWebhook: call('makeWebhook'),
     events: (request: Omit<FollowRequest, 'socket'>) => follow({ ...request, socket }),
     /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
     exec: (body: CallRequest<'exec'>) => stream('exec', { body }),

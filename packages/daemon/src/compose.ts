@@ -31,6 +31,7 @@ import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
+import { composeForge } from './forge/compose.ts';
 import { fullDisk } from './full-disk.ts';
 import { probeExternal } from './graph/probe.ts';
 import { Agents } from './machines/agents.ts';
@@ -140,6 +141,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     });
   drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
   const polling = composePolling(context, drivers, () => served);
+  const forge = composeForge(context, engine, tried);
+  forge.onHint((service) => polling.look(service));
   const watching: DaemonWatches = composeWatching(context, drivers, () => served, tried);
   engine.subscribe((event) => {
     watching.hear(event);
@@ -152,6 +155,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     tried.hear(event);
+    forge.hear(event);
     drivers.deploymentLogs.hear(event);
     notify.hear(event);
     events.append(event);
@@ -171,6 +175,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     writes: (target: string, activation?: string) =>
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
     drafting: { context, drivers },
+    forge,
     ending,
   };
   const adoptions = new OpenAdoptions(context.directories.state, context.machine.timers, engine);
@@ -184,6 +189,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     ...(await tenants.doctor(context)),
     ...productionChecks(context.fleet.last.fleet, engine.incidents()),
     ...(await notify.doctor()),
+    ...(await forge.doctor()),
     ...(await writeChecks(await targets(), parts.writes)),
   ];
   const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);
@@ -196,7 +202,9 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     ids: context.machine.ids,
     fleet: () => context.fleet.last.fleet,
     domain: { context, host: drivers.hosts.local, certificates },
+    webhook: (request, reply) => forge.receive(request, reply),
   });
+  forge.routes(server, served, () => page.origin());
   return ok({
     async start() {
       const begunMs = context.machine.clock.monotonicMs();
@@ -235,6 +243,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     },
     async stop() {
       keeper.stop();
+      forge.stop();
       await notify.stop();
       self.stop();
       const backupsEnded = Promise.all([

@@ -186,7 +186,9 @@ export async function createDrivers(context: DaemonContext, agents: Agents): Pro
   async function withUnset<T>(why: Outcome<T>, { target }: { readonly target: string }): Promise<Outcome<T>> {
     const binding = fleet.last.fleet.bindings.get(target)?.binding;
     if (binding === undefined || binding.region !== undefined) return why;
-    const asked = boundSecrets(binding).filter(({ name }) => binding.secret[name]?.generate !== true);
+    // No deployment needs the forge's token.
+    const needed = boundSecrets({ ...binding, forge: undefined });
+    const asked = needed.filter(({ name }) => binding.secret[name]?.generate !== true);
     return alsoRefused(why, await whyUnset(target, asked, secrets, serverStoreOf(binding.state)));
   }
   // Reloads the bindings first, so that the plan uses the files as they are now.

@@ -4,6 +4,7 @@ import { ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, SERVER_NAMES, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/release';
 import type { SecretParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
+import { WEBHOOK_SECRET } from './forge/forge.ts';
 import { credentialUsers } from './graph/admitted.ts';
 import { admittedSecrets } from './replicas.ts';
 
@@ -39,7 +40,8 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
   return {
     dependents: (target) => credentialUsers(store, target),
     async list(only) {
-      const stored = (await secrets.list(only)).map(({ target, name, version, changedAtMs, changedBy }): Listed => {
+      const named = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET);
+      const stored = named.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
         const bound = isStored(boundFor(target), name);
         const changedAt = new Date(changedAtMs).toISOString();
         return { target, name, source: 'stored', bound, version, changedAt, changedBy };

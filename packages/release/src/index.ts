@@ -27,6 +27,7 @@ export {
 } from './authorization/store.ts';
 export { type WrittenVariable, withSetting, withVariable, withWorkloadText } from './binding/edit-environment.ts';
 export { type BoundVariable, givenVariables, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
+export { forgeOf } from './binding/forge.ts';
 export { isFromGit } from './binding/generated.ts';
 export { addressOf } from './binding/graph.ts';
 export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';

@@ -7,3 +7,21 @@ export const migration = z.object({
 });
 
 export type Migration = z.infer<typeof migration>;
+
+export const webhookRequest = z.strictObject({ rotate: z.boolean().optional() });
+
+/** The only answer that holds a secret. The operator must paste it into the forge. */
+export const webhook = z.object({
+  schema: z.literal('idunn.webhook/v1'),
+  target: z.string(),
+  /** `null` while the dashboard has no address. */
+  url: z.string().nullable(),
+  secret: z.string(),
+  forge: z.enum(['github', 'gitlab', 'forgejo', 'gitea']).nullable(),
+  /** Whether a push deploys production, updates previews, and gets a commit status. */
+  deploys: z.boolean(),
+  previews: z.boolean(),
+  statuses: z.boolean(),
+});
+
+export type Webhook = z.infer<typeof webhook>;

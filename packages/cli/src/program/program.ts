@@ -30,6 +30,7 @@ import { secretCommands } from '../secrets/program.ts';
 import { setupCommand } from '../setup/program.ts';
 import { upgradeCommands } from '../upgrade/program.ts';
 import { envCommands } from '../variables/program.ts';
+import { webhookCommand } from '../webhook/program.ts';
 import {
   machineName,
   momentName,
@@ -334,6 +335,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   envCommands(idunn, environment, finish);
   domainCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
+  webhookCommand(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   addCommand(idunn, environment, finish);
   postgresCommands(idunn, environment, finish);

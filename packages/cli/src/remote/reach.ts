@@ -9,7 +9,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
-    ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off'],
+    ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook'],
     ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),

@@ -1,6 +1,9 @@
 import type { Migration } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 
+/** The stored secret that signs a service's webhook. No binding, recipe or command can write this name. */
+export const WEBHOOK_SECRET = '_webhook';
+
 export interface CommitReport {
   /** Production's name, also in the report of a preview. */
   readonly service: string;

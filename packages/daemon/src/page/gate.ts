@@ -41,6 +41,8 @@ export interface GateOptions extends Pick<Routed, 'targetOf'> {
   readonly log: FastifyBaseLogger;
   entranceOf(request: IncomingMessage): Entrance;
   passkeys(): Promise<Passkeys>;
+  /** Answers a forge's delivery, whose body is still unread. */
+  readonly webhook?: (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply>;
 }
 
 export const sessionOf = ({
@@ -113,8 +115,12 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const entrance = options.entranceOf(request.raw);
     const { origin } = entrance;
     const isFile = (method === 'GET' || method === 'HEAD') && !/^\/(?:v1\/|metrics\b)/.test(url);
-    const foreign = whyNotOurHost(origin, headers) ?? (isFile ? null : whyNotOurOrigin(origin, method, headers));
+    // A forge is no browser: it names no origin, and its signature takes the place of a session.
+    const webhook = method === 'POST' && url.startsWith('/hooks/') ? options.webhook : undefined;
+    const isOpen = isFile || webhook !== undefined;
+    const foreign = whyNotOurHost(origin, headers) ?? (isOpen ? null : whyNotOurOrigin(origin, method, headers));
     if (foreign !== null) return send(reply, refused(foreign));
+    if (webhook !== undefined) return webhook(request, reply);
     if (isFile) return site(request, reply);
     // The gate's own routes are those of the login.
     if (!request.is404) return undefined;

@@ -14,7 +14,7 @@ import { type Entrance, type SessionDeps, SessionStore } from './sessions.ts';
 
 const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 
-export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf'> {
+export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf' | 'webhook'> {
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
   readonly domain?: DashboardDeps;

@@ -13,7 +13,7 @@ import type { PeopleStore } from './people.ts';
 import { NO_KEY, peopleRoutes } from './people-routes.ts';
 import { PERSON_KIND } from './record.ts';
 
-export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain'> {
+export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' | 'domain' | 'webhook'> {
   /** From the last reading of `fleet.toml`. */
   fleet(): { readonly id: string; readonly page?: PageSettings };
 }
@@ -26,7 +26,7 @@ export function pageRoutes(
   api: FastifyInstance,
   parts: Pick<ApiParts, 'requester' | 'engine' | 'release' | 'fleet' | 'clock' | 'timers'>,
   context: PageContext,
-): Pick<PeopleStore, 'forgetService'> & { start(): Promise<void> } {
+): Pick<PeopleStore, 'forgetService'> & { start(): Promise<void>; origin(): Promise<string | null> } {
   const { clock, timers } = parts;
   const targetOf = ownerIn(parts);
   let loaded: ReturnType<typeof openPage> | null = null;
@@ -108,6 +108,7 @@ export function pageRoutes(
   }
   return {
     start,
+    origin: async () => (await address()).origin,
     async forgetService(target, by) {
       const people = await context.store.list(PERSON_KIND.space, PERSON_KIND.kind, { limit: 1 });
       if (people.length > 0) await (await page()).people.forgetService(target, by);

@@ -4,11 +4,11 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
 import type { Polled } from './poll-once.ts';
-import { Poller } from './poller.ts';
+import { BUSY_RETRY_MS, Poller } from './poller.ts';
 
 function pollerOf(everyMs: number | undefined) {
   const timers = new Set<{ readonly delayMs: number; readonly fire: () => void }>();
-  const world = { everyMs, answer: ok({ head: 'a' }) as Outcome<Polled>, logged: 0 };
+  const world = { everyMs, answer: ok({ head: 'a' }) as Outcome<Polled> | Promise<Outcome<Polled>>, logged: 0 };
   const binding = (): Binding => ({ source: { ref: 'refs/heads/main', poll: world.everyMs } }) as Binding;
   const poller = new Poller({
     known: binding,
@@ -54,4 +54,20 @@ test('an origin that fails is asked ever more rarely, logged once, and shown unt
   assert.equal(poller.statusOf('web')?.refusal?.reason, 'no route to host');
   world.answer = ok({ head: 'b' });
   assert.deepEqual([await next(), poller.statusOf('web')?.refusal], [[1], undefined]);
+});
+
+test('a look during a poll, or during a deployment, is not lost', async () => {
+  const { poller, world, next } = pollerOf(3_600_000);
+  const slow = Promise.withResolvers<Outcome<Polled>>();
+  world.answer = slow.promise;
+  // Only the limit of the fetch waits.
+  assert.deepEqual(await next(), [1]);
+  poller.look('web');
+  poller.look('web');
+  slow.resolve(ok({ head: 'a' }));
+  assert.deepEqual(await next(), [0]);
+  world.answer = ok('busy');
+  assert.deepEqual(await next(), [BUSY_RETRY_MS / 60_000]);
+  world.answer = ok({ head: 'b' });
+  assert.deepEqual(await next(), [60]);
 });

@@ -7,6 +7,8 @@ import type { Polled } from './poll-once.ts';
 export const BACK_OFF_LIMIT_MS = 15 * 60_000;
 /** A fetch locks the target's Git cache, so a deployment would wait for it. */
 const FETCH_LIMIT_MS = 60_000;
+/** A command may still be clearing up after its outcome, and no event tells when it has finished. */
+export const BUSY_RETRY_MS = 2_000;
 /** How many targets are polled at once. */
 const LANES = 4;
 
@@ -27,6 +29,8 @@ interface Watched {
   readonly lane: string;
   status: PollStatus;
   failures: number;
+  /** `look` was called during a poll, which may have read the origin before the news. */
+  isDue?: boolean;
   /** `null` while a poll is under way. */
   withdraw: (() => void) | null;
 }
@@ -47,7 +51,7 @@ export class Poller {
     return this.#watched.get(target)?.status;
   }
 
-  /** Polls a target at once, if its binding asks for polling. */
+  /** Polls a target at once, or after the poll that is under way, if its binding asks for polling. */
   look(target: string): void {
     const source = this.#deps.known(target)?.source;
     const known = this.#watched.get(target);
@@ -57,7 +61,8 @@ export class Poller {
       this.#watched.set(target, { lane: `${this.#watched.size % LANES}`, status, failures: 0, withdraw: () => {} });
     }
     const watched = this.#watched.get(target);
-    if (watched !== undefined && watched.withdraw !== null) this.#pollIn(0, target, watched);
+    if (watched?.withdraw === null) watched.isDue = true;
+    else if (watched !== undefined) this.#pollIn(0, target, watched);
   }
 
   async stop(): Promise<void> {
@@ -79,6 +84,7 @@ export class Poller {
 
   async #poll(target: string, watched: Watched): Promise<void> {
     if (this.#stop.signal.aborted) return;
+    watched.isDue = false;
     const polled = await this.#attempt(target, watched).catch((fault: unknown) =>
       refused(refusal('daemon-failed', String(fault))),
     );
@@ -90,8 +96,8 @@ export class Poller {
     if (!polled.ok) watched.status = { ...status, state: 'failing', checkedAt, refusal: polled.refusal };
     else if (typeof polled.value === 'string') watched.status = { ...status, state: polled.value };
     else watched.status = { ...status, state: 'watching', head: polled.value.head, checkedAt };
-    const longestMs = Math.max(status.everyMs, BACK_OFF_LIMIT_MS);
-    this.#pollIn(Math.min(status.everyMs * 2 ** watched.failures, longestMs), target, watched);
+    const longestMs = watched.status.state === 'busy' ? BUSY_RETRY_MS : Math.max(status.everyMs, BACK_OFF_LIMIT_MS);
+    this.#pollIn(watched.isDue ? 0 : Math.min(status.everyMs * 2 ** watched.failures, longestMs), target, watched);
   }
 
   /** `null`: the binding asks for no polling any more. */

@@ -46,6 +46,10 @@ export const pageErrors = entries({
     reason: 'The request names another host than the page’s, or comes from another site.',
     remedy: 'Use the address that idunn open prints. A proxy must pass the Host header on unchanged.',
   }),
+  'webhook-unsigned': userFinal({
+    reason: 'The delivery is not signed with the webhook secret of this service.',
+    remedy: 'Run idunn webhook SERVICE, and paste its URL and secret into the forge.',
+  }),
   'page-not-built': systemFinal({
     reason: 'This installation has no files of the page.',
     remedy: 'In a checkout, run npm run build. Otherwise install Idunn again.',

@@ -4,6 +4,7 @@ import { refusedFaults } from '../configuration/fault.ts';
 import { unsupportedFaults } from '../configuration/features.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { checkBinding } from './checks.ts';
+import { checkForge } from './forge.ts';
 import { checkPoll } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
 import { withServerGrants } from './server.ts';
@@ -26,6 +27,7 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
     ...faults,
     ...unsupportedFaults(document, unsupportedInBinding),
     ...checkBinding(document, sections),
+    ...checkForge(document, sections),
     ...checkPoll(document, sections),
   ];
   if (all.length > 0) return refusedFaults(all);

@@ -28,6 +28,7 @@ import { REGISTRY_HOST_PATTERN } from '../package/reference.ts';
 import { PUSHED_ORIGIN, PUSHED_REF } from '../source/origin.ts';
 import { accessShape, origin } from './access.ts';
 import { cpuMillis, interpreter, network, runner } from './build-tables.ts';
+import { forgeTable } from './forge.ts';
 import { generatedShape } from './generated.ts';
 import { externalCapability, graphShape } from './graph.ts';
 import { packageShape } from './package.ts';
@@ -269,6 +270,7 @@ export const bindingShape = {
   retention: retention.default({ releases: 5 }),
   steward: steward.optional(),
   region: region.optional(),
+  forge: forgeTable.optional(),
   ...previewShape,
 } as const;
 

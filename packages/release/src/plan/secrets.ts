@@ -67,6 +67,7 @@ export function boundSecrets(binding: Binding): readonly SecretGrant[] {
     ...binding.external_capability,
     ...(binding.credential ?? []),
     { secret: binding.registry?.token.secret },
+    { secret: binding.forge?.token?.secret },
   ].flatMap(({ secret }) => secret ?? []);
   return compileSecrets(binding, {}, [
     ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...serverSecret(binding.state)]),

@@ -88,6 +88,7 @@ const deployments = {
     'routeMaintenanceRequest',
     'routeMaintenance',
   ),
+  makeWebhook: post('/v1/targets/:target/webhook', 'A webhook’s URL and secret', 'webhookRequest', 'webhook'),
   setStop: post('/v1/stops', 'Engage or clear a freeze or a hold', 'stopRequest', 'stopChange'),
   adopt: post('/v1/adoptions', 'One action of an adoption', 'adoptionRequest', 'adopted'),
 };
