@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, keepUpload } from '@idunn/release';
+import { type AnyPlan, type Binding, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
@@ -27,12 +27,15 @@ export function buildParts(
         const taken = await shelf.find(name);
         return taken === null ? unknown(name) : ok(answerOf(taken));
       }
-      return ok(answerOf({ build: name, target: record.target, commit: record.release.revision }));
+      const barred = refusedForPreview((await dossierOf(store, record.incarnation))?.plan);
+      return barred ?? ok(answerOf({ build: name, target: record.target, commit: record.release.revision }));
     },
     async exportBuild(name): Promise<Outcome<ExportedBuild>> {
       const record = isDigest(name) ? await sealedHere(name) : null;
       const dossier = record === null ? null : await dossierOf(store, record.incarnation);
       if (dossier === null) return unknown(name);
+      const barred = refusedForPreview(dossier.plan);
+      if (barred !== null) return barred;
       const elsewhere = whyMachineRefuses(context, dossier.plan, 'export');
       if (elsewhere !== null) return refused(elsewhere);
       const { plan } = dossier;
@@ -60,6 +63,14 @@ export function buildParts(
     },
   };
 }
+
+/** The refusal to export, push or promote the build of a plan. `null` unless a preview made it. */
+export const refusedForPreview = (plan: AnyPlan | undefined): Outcome<never> | null =>
+  plan?.previewOf === undefined
+    ? null
+    : refused(
+        refusal('build-of-preview', `${plan.target} is a preview of ${plan.previewOf}, so its build stays there.`),
+      );
 
 async function bindingOf(context: DaemonContext, target: string): Promise<Outcome<Binding>> {
   const reading = await admitBindings(context, target);

@@ -9,6 +9,7 @@ export { type FleetRead, FleetReader, loadFleet, readFleet, readPolicy } from '.
 export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';
 export { INSTALLED_ORIGIN } from './adapters/installed-source.ts';
+export { PUBLIC_PORTS, pinnedTo, type Resolver, reachOf, SYSTEM_RESOLVER } from './adapters/public-addresses.ts';
 export { withAllFiles } from './adapters/release-record.ts';
 export { releaseDirectory } from './adapters/release-store.ts';
 export { verifiedTreeDigest } from './adapters/stages.ts';

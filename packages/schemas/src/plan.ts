@@ -104,6 +104,8 @@ export const plan = z.object({
   /** What the binding grants but the recipe does not request, such as `environment.DEBUG`. */
   unasked: z.exactOptional(z.array(z.string())),
   tools: z.exactOptional(z.array(tool)),
+  /** The service that this one is a preview of. */
+  previewOf: z.exactOptional(z.string()),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
   /** In a rollback under other domains: the earlier release, whose files are used without a build. */

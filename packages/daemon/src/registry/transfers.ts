@@ -14,6 +14,7 @@ import {
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';
+import { refusedForPreview } from '../builds.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
@@ -46,6 +47,8 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
     const last = await builtLast(context.store, target);
     if (last === null) return refused(refusal('nothing-admitted', `${target} has no release that could be pushed.`));
     const { plan } = last;
+    const barred = refusedForPreview(plan);
+    if (barred !== null) return barred;
     const elsewhere = whyMachineRefuses(context, plan, 'push');
     if (elsewhere !== null) return refused(elsewhere);
     if (plan.package !== undefined) {

@@ -40,6 +40,7 @@ export async function removeTargetBuilds(
   await removeBuilds({ target, directories, recorded: new Set(releases), keyId, inputs, runner, clock });
   await linux?.containers.forget(target);
   await linux?.containers.collectImages();
+  await runner.forget?.(target);
 }
 
 async function routerUsage({ router }: TrafficDrivers): Promise<MachineUsage['router']> {

@@ -6,9 +6,10 @@ import { type Agent, get } from 'node:https';
 import { dirname, join } from 'node:path';
 import { type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PinnedInput } from '../model/plan.ts';
-import type { InputPort } from '../ports/input-port.ts';
+import type { InputPort, InputRequest } from '../ports/input-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { absentAsNull, digestFile, isErrno, syncPath } from './files.ts';
+import { publicLookup } from './public-addresses.ts';
 
 const REDIRECTS_LIMIT = 5;
 /** The fetch is aborted if the server sends nothing for this long. */
@@ -25,12 +26,14 @@ export interface InputOptions {
 }
 
 export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): InputPort {
-  const fetching = new Map<Digest, SharedFetch>();
+  const fetching = new Map<string, SharedFetch>();
+  // A branch could name production's digest with a URL that never answers.
+  const keyOf = ({ sha256, url, previewOf }: InputRequest): string => (previewOf ? `${sha256} ${url}` : sha256);
 
   /** Runs one fetch per digest at a time, shared by all callers. The fetch is cancelled when no caller is waiting. */
-  async function fetchOnce(input: PinnedInput, signal: AbortSignal): Promise<Outcome<'kept'>> {
+  async function fetchOnce(input: InputRequest, signal: AbortSignal): Promise<Outcome<'kept'>> {
     if (signal.aborted) return withdrawn(input);
-    const shared = fetching.get(input.sha256) ?? begin(input);
+    const shared = fetching.get(keyOf(input)) ?? begin(input);
     shared.waiting += 1;
     const { promise, resolve } = Promise.withResolvers<Outcome<'kept'>>();
     const leave = (): void => resolve(withdrawn(input));
@@ -44,28 +47,28 @@ export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): Inp
     }
   }
 
-  function begin(input: PinnedInput): SharedFetch {
+  function begin(input: InputRequest): SharedFetch {
     const controller = new AbortController();
     const shared: SharedFetch = {
       outcome: keep(input, controller.signal).finally(() => shared.forget()),
       waiting: 0,
-      forget: () => void (fetching.get(input.sha256) === shared && fetching.delete(input.sha256)),
+      forget: () => void (fetching.get(keyOf(input)) === shared && fetching.delete(keyOf(input))),
       end: () => {
         shared.forget();
         controller.abort();
       },
     };
-    fetching.set(input.sha256, shared);
+    fetching.set(keyOf(input), shared);
     return shared;
   }
 
   const kept = (digest: Digest): string => join(cache, digest.slice('sha256:'.length));
 
-  async function keep(input: PinnedInput, signal: AbortSignal): Promise<Outcome<'kept'>> {
+  async function keep(input: InputRequest, signal: AbortSignal): Promise<Outcome<'kept'>> {
     await mkdir(cache, { recursive: true, mode: 0o700 });
     const partial = join(cache, `.${ids.fresh('partial')}`);
     try {
-      const fetched = await download(input, partial, { signal, ca });
+      const fetched = await download(input, partial, { signal, ca, isPublicOnly: input.previewOf !== undefined });
       if (!fetched.ok) return fetched;
       await chmod(partial, 0o400);
       await rename(partial, kept(input.sha256));
@@ -115,6 +118,7 @@ interface Download {
   readonly ca: string | undefined;
   readonly agent?: Agent;
   readonly accept?: string;
+  readonly isPublicOnly?: boolean;
 }
 
 /** Writes the response to a new file, and refuses unless it has the input's digest. */
@@ -165,12 +169,14 @@ export async function follow(url: string, options: Download, redirects = REDIREC
   return follow(next.href, options, redirects - 1);
 }
 
-function request(url: URL, { signal, ca, agent, accept }: Download): Promise<IncomingMessage> {
+async function request(url: URL, { signal, ca, agent, accept, isPublicOnly }: Download): Promise<IncomingMessage> {
+  const pinned = isPublicOnly === true && { lookup: await publicLookup(url) };
   return new Promise((resolve, reject) => {
     const outgoing = get(
       url,
       {
         signal,
+        ...pinned,
         agent: agent ?? false,
         timeout: SILENCE_MS,
         headers: { 'user-agent': 'idunn', 'accept-encoding': 'identity', ...(accept && { accept }) },

@@ -52,6 +52,8 @@ export interface Plan {
   readonly steward: Steward | null;
   /** Omitted if the target belongs only to the operator. */
   readonly tenant?: string;
+  /** The service that this one is a preview of. Nobody has reviewed a preview's code. */
+  readonly previewOf?: string;
   readonly state: StateContract | null;
   /** Omitted if the recipe has no migration and the binding permits no transition. */
   readonly transition?: TransitionContract;

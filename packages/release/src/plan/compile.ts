@@ -38,6 +38,7 @@ import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { withoutDeclinedStore } from './own-database.ts';
+import { checkPreviewImage, confinedForPreview } from './preview-build.ts';
 import { compileRegion } from './region.ts';
 import { withReplicas } from './replicas.ts';
 import { compileRoute } from './route.ts';
@@ -91,6 +92,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...(inputs.beforeTrial ? [] : checkHost(fleet, bound, machine, hostFacts)),
     ...checkAdmission(asked, bound),
     ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
+    ...checkPreviewImage(asked, bound),
     ...checkCarry(asked, bound),
     ...(inCluster ? [] : checkCapacity(asked, bound, hostFacts)),
     ...checkCompanions(asked, bound, hostFacts),
@@ -166,6 +168,9 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     steps: recipe.step.map((step) => compileStep(step, binding)),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding), ...errorPageArtifacts(recipe)],
   };
+  const built = withDockerfile(build, recipe, binding, prebuilt === undefined && more.package === undefined);
+  const confined = () =>
+    Object.entries(built.runners).map(([name, one]) => [name, confinedForPreview(one, binding)] as const);
   return {
     fleet: fleet.id,
     machine,
@@ -173,7 +178,8 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     source: facts,
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
-    ...withDockerfile(build, recipe, binding, prebuilt === undefined && more.package === undefined),
+    ...built,
+    ...(binding.preview_of !== undefined && { previewOf: binding.preview_of, runners: Object.fromEntries(confined()) }),
     steward: compileSteward(binding),
     ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
     route: compileRoute(bound, recipe.service?.protocol),

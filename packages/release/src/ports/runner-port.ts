@@ -12,6 +12,8 @@ export interface RunRequest {
   readonly grant: RunnerGrant;
   /** The plan's `cacheClearedBy`. A container engine reuses no layer from before it. */
   readonly cacheClearedBy?: string | undefined;
+  /** Set for a preview's step. */
+  readonly previewOf?: string | undefined;
   /** The id of the user that the release will run as. */
   readonly serviceUser?: number | undefined;
   /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
@@ -34,5 +36,7 @@ export interface RunReport {
 export interface RunnerPort {
   /** Kills any processes left in the stage by a run whose daemon crashed. */
   endAll(stage: StageId): Promise<void>;
+  /** Removes what a container engine keeps of a removed target's builds. */
+  forget?(target: string): Promise<void>;
   run(request: RunRequest, signal: AbortSignal, line: (text: string) => void): Promise<Outcome<RunReport>>;
 }

@@ -10,7 +10,7 @@ import { whyErrorPagesUnfit } from '../plan/error-pages.ts';
 import { regularFile, sealedArtifact } from './artifact.ts';
 import { abridged, longListsOf } from './long-lists.ts';
 
-/** The content of a build. It includes nothing about a fleet, machine, binding or origin. */
+/** The content of a build. Except for a preview, it includes nothing about a fleet, machine, binding or origin. */
 export interface BuildContent {
   readonly schema: 'idunn.build/v1';
   readonly source: { readonly objectFormat: string; readonly commit: string; readonly tree: string };
@@ -24,6 +24,8 @@ export interface BuildContent {
     readonly cwd: string;
   }[];
   readonly artifacts: readonly Pick<SealedArtifact, 'id' | 'kind' | 'digest'>[];
+  /** The preview that built it. No other service can have a build of that digest, even with the same files. */
+  readonly preview?: string;
 }
 
 export function buildContent(plan: AnyPlan, artifacts: readonly SealedArtifact[]): BuildContent {
@@ -36,6 +38,7 @@ export function buildContent(plan: AnyPlan, artifacts: readonly SealedArtifact[]
     inputs: inputs.map(({ id, sha256 }) => ({ id, sha256 })),
     steps: steps.map(({ id, stage, profile, argv, cwd }) => ({ id, stage, profile, argv, cwd })),
     artifacts: artifacts.map(({ id, kind, digest }) => ({ id, kind, digest })),
+    ...(plan.previewOf !== undefined && plan.package === undefined && { preview: plan.target }),
   };
 }
 

@@ -17,6 +17,7 @@ import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
 import { targetOf } from '../source/stage-paths.ts';
+import { removeToolPins } from '../tools/store.ts';
 import { stagesDirectory } from './local.ts';
 
 export interface BuildRemoval {
@@ -58,6 +59,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
   }
   for (const fileOf of [fingerprintsFile, blobsFile]) await removeTree(fileOf(fingerprintsDirectory(cache), target));
   await removeCompiled(directory, target);
+  await removeToolPins(directory, target);
   for (const placeOf of [keptStageDirectory, stepCacheDirectory, toolCacheDirectory, lastBuildFile, uploadsDirectory]) {
     await removeTree(placeOf(cache, target));
   }

@@ -188,7 +188,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
   /** Returns the time spent waiting for the network. */
   async function placeInputs(
-    { inputs }: AnyPlan,
+    { inputs, previewOf }: AnyPlan,
     stage: StageId,
     signal: AbortSignal,
     progress: ReleaseProgress,
@@ -197,7 +197,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     for (const input of inputs) {
       progress({ step: `input ${input.id}`, text: input.url });
       const askedMs = ports.clock.monotonicMs();
-      const placed = await ports.inputs.place(input, stage, signal);
+      const placed = await ports.inputs.place({ ...input, previewOf }, stage, signal);
       if (!placed.ok) return placed;
       if (placed.value.fetched) fetchMs += ports.clock.monotonicMs() - askedMs;
     }

@@ -53,7 +53,8 @@ export async function runSteps(
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
         const files = ports.keptStages?.filesOf(where);
-        const ofPlan = { cacheClearedBy: plan.cacheClearedBy, serviceUser: plan.launch?.identity?.users[0].uid };
+        const { cacheClearedBy, previewOf } = plan;
+        const ofPlan = { cacheClearedBy, previewOf, serviceUser: plan.launch?.identity?.users[0].uid };
         const start = () => ports.runner.run({ ...request, ...ofPlan, changeOwner: files?.changeOwner }, signal, say);
         const ran = await (ports.toolCaches?.lend(plan, where, start) ?? start());
         hasRun = true;
@@ -143,7 +144,7 @@ async function runApart(
   const prepared = await lookup.prepare(apart);
   if (!prepared.ok) return prepared;
   for (const input of plan.inputs) {
-    const placed = await inputs.place(input, apart, signal);
+    const placed = await inputs.place({ ...input, previewOf: plan.previewOf }, apart, signal);
     if (!placed.ok) return placed;
   }
   const run = await runIn(apart);

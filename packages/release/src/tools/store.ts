@@ -1,7 +1,16 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Clock, digestJson, isDigest, type Outcome, ok, parseJsonOrNull, type ToolName } from '@idunn/kernel';
+import {
+  type Clock,
+  digestJson,
+  isDigest,
+  type Outcome,
+  ok,
+  parseJsonOrNull,
+  TOOL_NAMES,
+  type ToolName,
+} from '@idunn/kernel';
 import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import type { PinnedTool } from '../model/plan.ts';
 import type { ToolInstaller, ToolOrder, ToolPort } from '../ports/tool-port.ts';
@@ -14,6 +23,11 @@ const [PINS, USES, WORK] = ['.pins', '.uses', '.work'];
 
 /** Beside the releases, where the users of services and steps can reach them. */
 export const toolsDirectory = (releases: string): string => join(releases, 'tools');
+
+/** Deletes a removed target's pins. Its tools go once no release has used them for a while. */
+export async function removeToolPins(releases: string, target: string): Promise<void> {
+  for (const name of TOOL_NAMES) await removeTree(join(toolsDirectory(releases), PINS, `${target}.${name}`));
+}
 
 export interface ToolStoreOptions {
   readonly releases: string;

@@ -31,13 +31,17 @@ export const stepLimits = z.object({
   cpuMillis: z.number().nullable(),
 });
 
+const hosts = z.array(z.object({ host: z.string(), port: z.int() }));
+
 export const networkProfile = z.object({
   name: z.string(),
-  hosts: z.array(z.object({ host: z.string(), port: z.int() })),
+  hosts,
   /** The maximum number of concurrent connections. */
   connections: z.int(),
   /** The traffic limit per step, for both directions together. */
   maxBytes: z.number(),
+  /** A preview reaches this machine only at `mirrors`. With `isOpen`, it also reaches every public host. */
+  preview: z.exactOptional(z.object({ isOpen: z.boolean(), mirrors: hosts })),
 });
 
 const confinedRunner = {

@@ -13,6 +13,7 @@ import { egressShown, throughEgress } from './egress/inside.ts';
 import { type Egress, openEgress } from './egress/proxy.ts';
 import { type GroupDeps, StepGroup } from './group.ts';
 import { InitProcess } from './init-process.ts';
+import { installationsOf } from './installations.ts';
 import { type Launcher, launchSandbox } from './launch.ts';
 import type { SandboxStatus } from './status.ts';
 import { covers, placeProgram, type Shown, systemView } from './view.ts';
@@ -36,7 +37,8 @@ export const sandboxed = (deps: SandboxDeps): Confinement<BubblewrapGrant> => ({
     const held = hold(group, limitsBeside(OWN_PROCESSES, context.grant), deps.privilege);
     if (!held.ok) return held;
     const { grant, paths } = context;
-    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, context.line);
+    const egress =
+      grant.network === null ? null : await openEgress(paths.root, grant.network, context.line, grant.environment);
     try {
       if (deps.privilege === 'root') await giveStage(context);
       const view = await whatIsShown(context, egress, deps.hidden());
@@ -70,13 +72,14 @@ interface View {
 }
 
 async function whatIsShown(
-  { grant, program, request: { step } }: RunContext,
+  { grant, program, request: { step, previewOf } }: RunContext,
   egress: Egress | null,
   hidden: readonly string[],
 ): Promise<View> {
   const { devices = [] } = grant;
   const mounts = grant.mounts.map((mount): Shown => ({ kind: 'read-only', ...mount }));
   const view = [...(await systemView()), ...mounts];
+  if (previewOf !== undefined) view.push(...(await installationsOf(grant, view, hidden)));
   const programs = await Promise.all(
     Object.entries(grant.allowedPrograms).map(async ([name, path]) => ({
       name,

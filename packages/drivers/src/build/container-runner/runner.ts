@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs';
 import { type ContainerGrant, type DockerfileGrant, stagePaths } from '@idunn/release';
+import { layerKeys } from '../dockerfile/layers.ts';
 import type { RunnerOf } from '../runner/runner.ts';
 import { runStep } from '../runner/step.ts';
 import type { ContainerRunnerOptions } from './options.ts';
@@ -21,6 +23,7 @@ export function createContainerRunner(options: ContainerRunnerOptions): Containe
   return {
     endLeftovers,
     endAll: async (stage) => (hasRecord(stagePaths(options.stages, stage).root) ? endLeftovers() : undefined),
+    forget: async (target) => (existsSync(layerKeys(options.stages)) ? (await containers()).forget(target) : undefined),
     run: async (request, signal, line) => runStep(options, await containers(), request, signal, line),
   };
 }

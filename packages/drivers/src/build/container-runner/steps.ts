@@ -4,6 +4,7 @@ import { ContainerEngine, type ContainerSpec } from '../../runtime/containers/in
 import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
 import { STEP_USER } from '../bubblewrap/places.ts';
 import { startBuild } from '../dockerfile/build.ts';
+import { removeLayers } from '../dockerfile/layers.ts';
 import { giveStage } from '../runner/confined.ts';
 import type { Confinement, StartedStep, StepContext } from '../runner/confinement.ts';
 import { createLimited } from './create.ts';
@@ -35,6 +36,10 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     }
   }
 
+  async forget(target: string): Promise<void> {
+    await removeLayers(new ContainerEngine(await this.#options.socket()), this.#options.stages, target);
+  }
+
   async start({ grant, ...context }: StepContext<ContainerGrant | DockerfileGrant>): Promise<Outcome<StartedStep>> {
     const engine = new ContainerEngine(await this.#options.socket());
     await this.removeLeftovers();
@@ -54,7 +59,8 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     const image = await engine.ensureImage(grant.image, context.signal);
     if (!image.ok) return context.signal.aborted ? refused(refusal('work-aborted', 'The step was withdrawn.')) : image;
     const name = `idunn-${request.requestId}`;
-    const egress = grant.network === null ? null : await openEgress(paths.root, grant.network, context.line);
+    const egress =
+      grant.network === null ? null : await openEgress(paths.root, grant.network, context.line, grant.environment);
     this.#running.add(request.requestId);
     const remove = async (): Promise<Outcome<unknown>> => {
       const removed = await engine.remove(name);

@@ -73,6 +73,9 @@ export function builderOptions(context: BuilderContext): Outcome<Readonly<Record
   if (modern === null) return ok({ ...held, networkmode });
   if (Object.keys(held).length === 0 && !networkmode.includes(':')) return ok({ version: '2', networkmode });
   const reason = `With ${modern} Docker builds by BuildKit, which holds no limits and no list of hosts.`;
-  const remedy = 'Under [runner.dockerfile] in the binding, remove the limits and use network = "host"; or use Podman.';
+  const remedy =
+    network !== 'host' && network?.preview
+      ? 'A preview needs that list. Leave the flag out of the Dockerfile, or use Podman.'
+      : 'Under [runner.dockerfile] in the binding, remove the limits and use network = "host"; or use Podman.';
   return refused(refusal('limit-not-enforceable', reason, { remedy }));
 }

@@ -44,13 +44,14 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   const isPodman = described.value.startsWith('Podman');
   const store = await engine.storeDirectory();
   if (store !== null) await backgroundWork.getStore()?.addDisk(store);
-  const prepared = await prepareBuild(engine, site, stages, isPodman);
+  const prepared = await prepareBuild(engine, site, stages, described.value);
   if (!prepared.ok) {
     ended();
     return prepared;
   }
   await makeRecord(paths.root);
-  const egress = network === null || network === 'host' ? null : await openEgress(paths.root, network, site.line);
+  const egress =
+    network === null || network === 'host' ? null : await openEgress(paths.root, network, site.line, grant.environment);
   const remove = async (): Promise<Outcome<unknown>> => {
     const removed = await engine.remove(name);
     ended();

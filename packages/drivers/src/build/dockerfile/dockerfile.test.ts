@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ignoring, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
 import { builderOptions } from './anchor.ts';
 import { grantedImages } from './base-images.ts';
-import { NeedsNetwork } from './flags.ts';
+import { NeedsNetwork, type PreviewRules } from './flags.ts';
 import { homeOf, openedEntry } from './open-up.ts';
 import { rewrite } from './rewrite.ts';
 import { traceReader } from './trace.ts';
@@ -11,7 +11,7 @@ import { traceReader } from './trace.ts';
 const args = new Map(Object.entries({ SOURCE_COMMIT: 'abc', TOKEN: 'secret' }));
 const read = (source: string) => readDockerfile(source, { args, architecture: 'x64' });
 
-function rewritten(source: string, hasHostNetwork = false, isPodman = true) {
+function rewritten(source: string, hasHostNetwork = false, isPodman = true, preview?: PreviewRules) {
   const dockerfile = read(source);
   const environment = new Map([['GOPATH', '/go']]);
   const images = originsOf(dockerfile).flatMap((one) =>
@@ -26,6 +26,7 @@ function rewritten(source: string, hasHostNetwork = false, isPodman = true) {
     cacheScope: 'own',
     hasHostNetwork,
     isPodman,
+    ...(preview && { preview }),
   });
 }
 
@@ -162,4 +163,17 @@ test('HOME is that of the image’s user', () => {
   const accounts = 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\nnobody:x:9:9::/nonexistent:\n';
   const homes = ['', 'node', '1000:5', 'nobody', '7'].map((user) => homeOf(user, accounts));
   assert.deepEqual(homes, ['/root', '/home/node', '/home/node', null, null]);
+});
+
+test('a preview has no cache mount, and on an old Podman no mount that could lead out of the build', () => {
+  const rules = { variables: [], isSafeSource: (path: string) => path !== 'link' };
+  const run = (mount: string, preview: PreviewRules = rules) =>
+    rewritten(`FROM a AS a\nFROM b\nRUN --mount=${mount},target=/m x`, false, true, preview).text.split('\n').at(-2);
+  assert.equal(run('type=cache'), 'RUN x');
+  assert.equal(run('source=file,ro=false'), 'RUN --mount=type=bind,source=file,ro,target=/m x');
+  assert.equal(run('from=a'), 'RUN --mount=type=bind,from=idunn-a,target=/m,ro x');
+  for (const mount of ['source=link', 'source=file,src=link', 'from=a,source=/file', 'rw', 'readwrite']) {
+    assert.throws(() => run(mount), /before Podman 5.3.2/, mount);
+    assert.ok(run(mount, { variables: [] })?.startsWith('RUN --mount=type=bind'));
+  }
 });

@@ -1,7 +1,15 @@
 import { posix } from 'node:path';
 import { DockerfileFault, expandWords, type Instruction, type Variables } from '@idunn/kernel/dockerfile';
 
+export interface PreviewRules {
+  /** The build arguments that every command gets. */
+  readonly variables: readonly string[];
+  /** Set if the engine's bind mounts are unsafe. Tells whether a path of the context may be mounted all the same. */
+  readonly isSafeSource?: (path: string) => boolean;
+}
+
 interface FlagContext {
+  readonly preview?: PreviewRules;
   readonly variables: Variables;
   /** Translates the value of a `from` flag into the container engine's name for it. */
   readonly source: (written: string) => string;
@@ -84,11 +92,27 @@ function mountOf(written: string, line: number, context: FlagContext): readonly 
     if (isKnown && PLAIN.test(value) && !value.split('/').includes('..')) continue;
     throw new DockerfileFault(line, `RUN --mount with ${name}=${value} is not supported`);
   }
+  // The engine would keep a cache after the preview is removed. Without the mount, the layer keeps those files.
+  if (type === 'cache' && context.preview) return [];
+  if (type === 'bind' && context.preview?.isSafeSource) makeSafe(options, context.preview.isSafeSource, line);
   if (type === 'cache') {
     const id = ['id', 'target', 'dst', 'destination'].map((name) => options.get(name)).find(Boolean) ?? '';
     options.set('id', `${cacheScope}-${id.replaceAll(/\W/g, '-')}`);
   }
   return [`--mount=${[...options].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join(',')}`];
+}
+
+function makeSafe(options: Map<string, string>, isSafeSource: (path: string) => boolean, line: number): void {
+  const sources = ['source', 'src'].flatMap((name) => options.get(name) ?? []).filter((path) => !/^[./]$/.test(path));
+  if (
+    options.has('rw') ||
+    options.has('readwrite') ||
+    sources.some((path) => options.has('from') || !isSafeSource(path))
+  ) {
+    const what = 'a preview cannot mount a link, a part of a stage, or anything writable';
+    throw new DockerfileFault(line, `before Podman 5.3.2, ${what}; use COPY, or upgrade Podman`);
+  }
+  options.set('ro', '').delete('readonly');
 }
 
 /** The runner's variable for the id of a secret mount. */

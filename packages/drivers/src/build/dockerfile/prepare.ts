@@ -1,17 +1,18 @@
-import { createHash } from 'node:crypto';
+import { existsSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type DockerfileGrant, targetOf } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
-import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
+import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import type { StepContext } from '../runner/confinement.ts';
 import { type BaseImage, grantedImages, pullBase } from './base-images.ts';
 import { addDirectory, addDockerfile, ignoringOf, inTree, tarOf, textInTree } from './context.ts';
 import { NeedsNetwork } from './flags.ts';
+import { BUILD_LABEL, layerKey, layerOwner, shortHash } from './layers.ts';
 import { rewrite } from './rewrite.ts';
 
-export const BUILD_LABEL = 'idunn.build';
 export const GRANT_NETWORK = 'write network = "host" under [runner.dockerfile] in the binding';
 
 /** A build that has passed the binding's grants, with its base images in the engine. */
@@ -30,21 +31,25 @@ export interface PreparedBuild {
 
 export const secretFile = (at: number): string => `.idunn-secret-${at}`;
 
-const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
+/** Its mounts can lead out of the build, by a link or a write: CVE-2024-1753 and CVE-2024-11218. */
+const OLD_PODMAN = /^Podman (?:[0-4]\.|5\.[0-2]\.|5\.3\.[01]\b)/;
 
 export async function prepareBuild(
   engine: ContainerEngine,
   site: StepContext<DockerfileGrant>,
   stages: string,
-  isPodman: boolean,
+  engineName: string,
 ): Promise<Outcome<PreparedBuild>> {
   try {
-    return await prepare(engine, site, stages, isPodman);
+    return await prepare(engine, site, stages, engineName);
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     const reason = `${site.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
     if (!(error instanceof NeedsNetwork)) return refused(refusal('dockerfile-unusable', reason));
-    return refused(refusal('dockerfile-not-granted', reason, { remedy: `To allow it, ${GRANT_NETWORK}.` }));
+    const remedy = site.request.previewOf
+      ? 'A preview never has that network. Download in a plain RUN.'
+      : `To allow it, ${GRANT_NETWORK}.`;
+    return refused(refusal('dockerfile-not-granted', reason, { remedy }));
   }
 }
 
@@ -52,7 +57,7 @@ async function prepare(
   engine: ContainerEngine,
   { request, grant, tree, signal, line }: StepContext<DockerfileGrant>,
   stages: string,
-  isPodman: boolean,
+  engineName: string,
 ): Promise<Outcome<PreparedBuild>> {
   const build = request.step.dockerfile;
   if (build === undefined) throw new TypeError('a step without a Dockerfile');
@@ -75,18 +80,36 @@ async function prepare(
     if (!pulled.ok) return pulled;
     images.set(name.reference, pulled.value);
   }
-  // No two fleets share the directory of their stages.
-  const owner = shortHash(`${stages}/${targetOf(request.stage)}`);
+  const [target, isPodman] = [targetOf(request.stage), engineName.startsWith('Podman')];
+  const owner = layerOwner(stages, target);
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
-  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': cacheScope };
+  const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
+  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history };
   const hasHostNetwork = grant.network === 'host';
   const given = new Map(Object.entries(grant.environment));
-  const rewritten = rewrite(dockerfile, { images, args, given, labels, cacheScope, hasHostNetwork, isPodman });
+  const egress =
+    grant.network === null || grant.network === 'host' ? {} : egressEnvironment(grant.network, grant.environment);
+  const hasNoLink = (path: string): boolean => existsSync(path) && realpathSync(path) === path;
+  const preview = request.previewOf !== undefined && {
+    preview: {
+      variables: Object.keys(egress).filter((name) => !/^[a-z]+_proxy$/i.test(name)),
+      ...(OLD_PODMAN.test(engineName) && { isSafeSource: (path: string) => hasNoLink(resolve(top, `./${path}`)) }),
+    },
+  };
+  const rewritten = rewrite(dockerfile, {
+    images,
+    args,
+    given,
+    labels,
+    cacheScope,
+    hasHostNetwork,
+    isPodman,
+    ...preview,
+  });
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
   // The engines give a proxy's address to every command, without an ARG.
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
-  const hasEgress = grant.network !== null && grant.network !== 'host';
   return ok({
     context: () =>
       tarOf(async (tar) => {
@@ -98,7 +121,7 @@ async function prepare(
         }
         addDockerfile(tar, rewritten.text);
       }),
-    args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...(hasEgress ? EGRESS_ENVIRONMENT : {}) },
+    args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...egress },
     secrets: rewritten.secrets,
     owner,
     images: [...new Set([...images.values()].map(({ pinned }) => pinned))],

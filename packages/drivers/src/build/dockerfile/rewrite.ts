@@ -11,7 +11,7 @@ import {
   type Variables,
 } from '@idunn/kernel/dockerfile';
 import type { BaseImage } from './base-images.ts';
-import { checkFetching, flagsOf, variableFor } from './flags.ts';
+import { checkFetching, flagsOf, type PreviewRules, variableFor } from './flags.ts';
 
 export interface RewriteContext {
   /** By `ImageName.reference`. */
@@ -25,6 +25,7 @@ export interface RewriteContext {
   /** The runner's variables, which a secret mount may name. */
   readonly given?: Variables;
   readonly isPodman: boolean;
+  readonly preview?: PreviewRules;
 }
 
 export interface Rewritten {
@@ -85,7 +86,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     // BuildKit's cache ignores labels but not arguments, so scope the cache with an argument.
     if (!context.isPodman) lines.push(`ARG IDUNN_CACHE=${context.cacheScope}`);
     // Repeat the inherited `ARG` lines, because only BuildKit passes them to a child stage itself.
-    lines.push(...declarations);
+    lines.push(...declarations, ...(context.preview?.variables ?? []).map((name) => `ARG ${name}`));
     for (const one of stage.instructions) {
       // Drop the last stage's ONBUILD triggers. Only Idunn's own layer is built on that stage, and must not run them.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
@@ -120,6 +121,8 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
           ? [after(exported, command(one, scope.shell), scope.shell)]
           : copies(one, variables, files);
       lines.push(...texts.map((text) => `${head} ${text}`));
+      // A branch may overwrite the label by which its layers are removed.
+      if (context.preview && one.keyword === 'LABEL') lines.push(`LABEL ${labels.join(' ')}`);
     }
   }
   return { text: `${lines.join('\n')}\n`, files, args, secrets };

@@ -7,8 +7,8 @@ import { confined } from '../../runtime/containers/confined.ts';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { addDockerfile, tarOf } from './context.ts';
 import { type Built, engineBuild } from './engine-build.ts';
+import { BUILD_LABEL } from './layers.ts';
 import { addOpened, homeOf } from './open-up.ts';
-import { BUILD_LABEL } from './prepare.ts';
 
 const LAYER = 'permissions.tar';
 /** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */

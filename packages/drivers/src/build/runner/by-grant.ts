@@ -14,6 +14,7 @@ export function createRunner(
       await container?.endAll(stage);
       await bubblewrap.endAll(stage);
     },
+    forget: async (target) => container?.forget?.(target),
     run({ grant, ...request }, signal, line) {
       switch (grant.kind) {
         case 'host-native':

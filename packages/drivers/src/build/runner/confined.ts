@@ -1,5 +1,5 @@
 import type { ConfinedGrant, StepLimits } from '@idunn/release';
-import { EGRESS_ENVIRONMENT } from '../bubblewrap/egress/inside.ts';
+import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
 import { PLACES, STEP_USER } from '../bubblewrap/places.ts';
 import type { StepContext } from './confinement.ts';
@@ -18,7 +18,7 @@ export function limitsBeside(own: number, { limits, network }: ConfinedGrant): S
 
 export const environmentInside = ({ grant, request }: StepContext<ConfinedGrant>): Record<string, string> => ({
   ...stepEnvironment(grant, PLACES, request),
-  ...(grant.network === null ? {} : EGRESS_ENVIRONMENT),
+  ...(grant.network === null ? {} : egressEnvironment(grant.network, grant.environment)),
 });
 
 /** For a root daemon: makes the steps' user the owner of its directories, and lets it read the inputs. */

@@ -24,7 +24,7 @@ export interface HostRunnerOptions extends StepSurroundings {
 }
 
 /** The runner port of one kind of grant; `createRunner` chooses among them. */
-export interface RunnerOf<Grant> extends Pick<RunnerPort, 'endAll'> {
+export interface RunnerOf<Grant> extends Pick<RunnerPort, 'endAll' | 'forget'> {
   run(
     request: Parameters<RunnerPort['run']>[0] & { readonly grant: Grant },
     signal: AbortSignal,

@@ -124,6 +124,10 @@ export const buildErrors = entries({
     reason: 'The build was neither built nor imported here.',
     remedy: 'Promote it from the fleet that built it: idunn ladder promote.',
   }),
+  'build-of-preview': userFinal({
+    reason: 'A preview’s build never leaves the preview, because nobody has reviewed its code.',
+    remedy: 'Merge the branch, deploy the service itself, and use that build.',
+  }),
   'grant-withdrawn': userFinal({
     reason: 'The binding no longer grants something that the retained release uses.',
     remedy: 'Grant it again, or build the commit under today’s binding with idunn up SERVICE --ref COMMIT.',

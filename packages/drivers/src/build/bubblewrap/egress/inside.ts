@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import type { NetworkProfile } from '@idunn/release';
 import { PLACES } from '../places.ts';
 import type { Shown } from '../view.ts';
 
@@ -32,9 +33,30 @@ export const throughEgress: readonly string[] = [
 const proxy = `http://127.0.0.1:${PORT}`;
 
 /** By these names npm, pip, Go, cargo and curl find their proxy. */
-export const EGRESS_ENVIRONMENT: Readonly<Record<string, string>> = {
+const EGRESS_ENVIRONMENT: Readonly<Record<string, string>> = {
   HTTP_PROXY: proxy,
   HTTPS_PROXY: proxy,
   http_proxy: proxy,
   https_proxy: proxy,
 };
+
+const JAVA_OPTIONS = [
+  ...['http', 'https'].map((scheme) => `-D${scheme}.proxyHost=127.0.0.1 -D${scheme}.proxyPort=${PORT}`),
+  '-Daether.connector.http.useSystemProperties=true',
+].join(' ');
+
+/** A preview's recipe was written for a direct network, so it also gets the names that Node, Yarn and Java read. */
+export function egressEnvironment(
+  { preview }: NetworkProfile,
+  { JAVA_TOOL_OPTIONS: options = '' }: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  if (preview === undefined) return EGRESS_ENVIRONMENT;
+  // A step's tests may start servers of their own. The operator's exceptions apply outside, in the proxy.
+  const direct = ['localhost', '127.0.0.1', '::1'].filter((name) => preview.mirrors.every(({ host }) => host !== name));
+  return {
+    ...EGRESS_ENVIRONMENT,
+    ...{ ALL_PROXY: '', all_proxy: '', NO_PROXY: direct.join(), no_proxy: direct.join() },
+    ...{ NODE_USE_ENV_PROXY: '1', YARN_HTTP_PROXY: proxy, YARN_HTTPS_PROXY: proxy },
+    JAVA_TOOL_OPTIONS: `${options} ${JAVA_OPTIONS}`.trim(),
+  };
+}

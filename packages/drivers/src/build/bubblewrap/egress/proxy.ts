@@ -7,9 +7,11 @@ import {
 } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { NetworkProfile } from '@idunn/release';
+import { type NetworkProfile, type Resolver, SYSTEM_RESOLVER } from '@idunn/release';
 import { connectDestination, type Destination, isAdmitted, placeOf, requestDestination } from './destination.ts';
+import { previewWay, type Way } from './preview.ts';
 import { forgetSocket, listenIn } from './socket.ts';
+import { loginAt, tunnelThrough, upstreamOf } from './upstream.ts';
 
 /** Idle timeout for a connection with no traffic in either direction. */
 const SILENCE_MS = 120_000;
@@ -31,14 +33,20 @@ export interface Egress {
 /**
  * Opens a sandbox's only network access: an HTTP proxy on a Unix socket. It connects only to the profile's
  * destinations, within the profile's limits, by CONNECT or by plain requests in absolute form. The proxy resolves
- * names, because the sandbox has no resolver. A step's connections end with the step.
+ * names, because the sandbox has no resolver. A step's connections end with the step. A preview's connections go on
+ * through the proxy that the runner's `environment` names.
  */
 export async function openEgress(
   directory: string,
   profile: NetworkProfile,
   line: (text: string) => void,
+  environment: Readonly<Record<string, string>> = {},
+  resolver: Resolver = SYSTEM_RESOLVER,
 ): Promise<Egress> {
-  const proxy = new Proxy(profile, line);
+  const proxy = new Proxy(profile, line, async (destination, scheme) => {
+    if (profile.preview === undefined) return isAdmitted(profile, destination) ? {} : null;
+    return previewWay(profile, destination, upstreamOf(environment, scheme, destination.host), resolver);
+  });
   const socket = await listenIn(directory, proxy.server);
   return {
     socket,
@@ -51,25 +59,30 @@ export async function openEgress(
   };
 }
 
+type FindWay = (destination: Destination, scheme: 'http' | 'https') => Promise<Way | null>;
+
 class Proxy {
   readonly server: Server;
   readonly contacted = new Set<string>();
   refusal: string | null = null;
   readonly #profile: NetworkProfile;
   readonly #line: (text: string) => void;
+  readonly #findWay: FindWay;
   readonly #outside = new Set<Socket>();
   readonly #reported = new Set<string>();
   #bytes = 0;
 
-  constructor(profile: NetworkProfile, line: (text: string) => void) {
+  constructor(profile: NetworkProfile, line: (text: string) => void, findWay: FindWay) {
+    this.#findWay = findWay;
     this.#profile = profile;
     this.#line = line;
     this.server = createServer({ maxHeaderSize: HEADERS_LIMIT_BYTES, requestTimeout: 0 });
     this.server.maxConnections = profile.connections * 2;
-    this.server.on('connect', (request: IncomingMessage, inside: Duplex, head: Buffer) =>
-      this.#tunnel(request, inside as Socket, head),
+    this.server.on(
+      'connect',
+      (request: IncomingMessage, inside: Duplex, head: Buffer) => void this.#tunnel(request, inside as Socket, head),
     );
-    this.server.on('request', (request, response) => this.#forward(request, response));
+    this.server.on('request', (request, response) => void this.#forward(request, response));
     this.server.on('clientError', (_error, inside) => inside.destroy());
   }
 
@@ -81,38 +94,47 @@ class Proxy {
     });
   }
 
-  #tunnel(request: IncomingMessage, inside: Socket, head: Buffer): void {
+  async #tunnel(request: IncomingMessage, inside: Socket, head: Buffer): Promise<void> {
     inside.on('error', () => inside.destroy());
     const destination = connectDestination(request.url ?? '');
-    const why = this.#whyNot(destination, request.url ?? '');
-    if (why !== null || destination === null) {
+    const way = destination && (await this.#findWay(destination, 'https'));
+    if (inside.destroyed || !this.server.listening) return void inside.destroy();
+    const why = this.#whyNot(destination, way, request.url ?? '');
+    if (why !== null || destination === null || way === null) {
       inside.end(`HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n${why}\n`);
       return;
     }
-    const outside = this.#reach(destination, () => {
+    const join = (): void => {
       inside.write('HTTP/1.1 200 Connection Established\r\n\r\n');
       if (head.length > 0) outside.write(head);
       inside.pipe(outside).pipe(inside);
-    });
+    };
+    const { upstream } = way;
+    const outside: Socket = this.#reach(destination, way, () =>
+      upstream ? tunnelThrough(upstream, destination, outside, join) : join(),
+    );
     inside.on('data', (chunk: Buffer) => this.#count(chunk.length));
     inside.once('close', () => outside.destroy());
     outside.once('close', () => inside.destroy());
   }
 
-  #forward(request: IncomingMessage, response: ServerResponse): void {
+  async #forward(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const destination = requestDestination(request.url ?? '');
-    const why = this.#whyNot(destination, request.url ?? '');
-    if (why !== null || destination === null) {
+    const way = destination && (await this.#findWay(destination, 'http'));
+    if (response.destroyed || !this.server.listening) return void response.destroy();
+    const why = this.#whyNot(destination, way, request.url ?? '');
+    if (why !== null || destination === null || way === null) {
       response.writeHead(403, { 'content-type': 'text/plain', connection: 'close' }).end(`${why}\n`);
       return;
     }
     const { 'proxy-connection': _, 'proxy-authorization': __, connection: ___, ...headers } = request.headers;
+    const host = destination.port === 80 ? destination.host : placeOf(destination);
     const outgoing = httpRequest(
       {
         method: request.method ?? 'GET',
-        path: destination.path,
-        headers: { ...headers, host: destination.port === 80 ? destination.host : placeOf(destination) },
-        createConnection: () => this.#reach(destination, () => undefined),
+        path: way.upstream ? `http://${host}${destination.path}` : destination.path,
+        headers: { ...headers, host, ...(way.upstream && loginAt(way.upstream)) },
+        createConnection: () => this.#reach(destination, way, () => undefined),
       },
       (answer) => {
         response.writeHead(answer.statusCode ?? 502, answer.headers);
@@ -125,8 +147,9 @@ class Proxy {
     request.pipe(outgoing);
   }
 
-  #reach(destination: Destination, connected: () => void): Socket {
-    const socket = connect({ host: destination.host, port: destination.port, timeout: CONNECT_MS });
+  #reach(destination: Destination, { upstream, lookup }: Way, connected: () => void): Socket {
+    const { host, port } = upstream ? { host: upstream.hostname, port: Number(upstream.port || 80) } : destination;
+    const socket = connect({ host, port, ...(lookup && { lookup }), timeout: CONNECT_MS });
     this.#outside.add(socket);
     socket.once('connect', () => {
       socket.setTimeout(SILENCE_MS);
@@ -147,11 +170,11 @@ class Proxy {
     for (const socket of this.#outside) socket.destroy();
   }
 
-  #whyNot(destination: Destination | null, asked: string): string | null {
+  #whyNot(destination: Destination | null, way: Way | null, asked: string): string | null {
     const { name, connections, maxBytes } = this.#profile;
     const why = (): string | null => {
       if (destination === null) return `network ${name}: ${asked.slice(0, 200)} is neither host:port nor an http URL`;
-      if (!isAdmitted(this.#profile, destination)) return `network ${name} does not allow ${placeOf(destination)}`;
+      if (way === null) return `network ${name} does not allow ${placeOf(destination)}`;
       if (this.#outside.size >= connections) return `network ${name}: ${connections} connections are open already`;
       return this.#bytes > maxBytes ? `network ${name}: its ${maxBytes} bytes are used up` : null;
     };

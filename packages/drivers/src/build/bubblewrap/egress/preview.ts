@@ -1,0 +1,30 @@
+import type { LookupFunction } from 'node:net';
+import { type NetworkProfile, PUBLIC_PORTS, pinnedTo, type Resolver, reachOf } from '@idunn/release';
+import { type Destination, isAdmitted } from './destination.ts';
+
+/** How the proxy connects: to the judged addresses, or through the operator's proxy. */
+export interface Way {
+  readonly lookup?: LookupFunction;
+  readonly upstream?: URL;
+}
+
+/** The way to a destination for a preview's step, or `null` if the step must not reach it. */
+export async function previewWay(
+  profile: NetworkProfile,
+  destination: Destination,
+  upstream: URL | null,
+  resolver: Resolver,
+): Promise<Way | null> {
+  const { isOpen = false, mirrors = [] } = profile.preview ?? {};
+  const isListed = isAdmitted(profile, destination);
+  if (!isListed && !(isOpen && PUBLIC_PORTS.includes(destination.port))) return null;
+  const addresses = await resolver.resolve(destination.host).catch(() => []);
+  // Behind a proxy, the machine often cannot resolve public names.
+  if (addresses.length === 0)
+    return upstream && (isListed || /\.[a-z]{2,}$/.test(destination.host)) ? { upstream } : null;
+  const reach = reachOf(addresses, resolver.ownAddresses());
+  // A network's table may list a port of production. On this machine, only a mirror is meant for previews too.
+  const isMirror = isAdmitted({ ...profile, hosts: mirrors }, destination);
+  if (reach === 'machine' ? !isMirror : reach === 'private' && !isListed) return null;
+  return upstream && reach !== 'machine' ? { upstream } : { lookup: pinnedTo(addresses) };
+}

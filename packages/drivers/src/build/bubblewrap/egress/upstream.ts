@@ -1,0 +1,33 @@
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import { type Destination, placeOf } from './destination.ts';
+
+/** The operator's proxy for a destination, by the usual variables. `null` means a direct connection. */
+export function upstreamOf(environment: Readonly<Record<string, string>>, scheme: string, host: string): URL | null {
+  const read = (name: string): string => environment[name] || environment[name.toUpperCase()] || '';
+  const exempt =
+    read('no_proxy')
+      .toLowerCase()
+      .match(/[^\s,]+/g) ?? [];
+  if (exempt.some((one) => one === '*' || `.${host}`.endsWith(`.${one.replace(/^\*?\.|:\d+$/g, '')}`))) return null;
+  const text = read(`${scheme}_proxy`) || read('all_proxy');
+  const url = URL.parse(text.includes('://') ? text : `http://${text}`);
+  return url?.protocol === 'http:' ? url : null;
+}
+
+export const loginAt = ({ username, password }: URL): Readonly<Record<string, string>> =>
+  username === '' ? {} : { 'proxy-authorization': `Basic ${btoa(unescape(`${username}:${password}`))}` };
+
+/** Joins the step only to an open tunnel. After a refusal, it could ask the operator's proxy for anything. */
+export function tunnelThrough(upstream: URL, destination: Destination, outside: Socket, join: () => void): void {
+  const path = placeOf(destination);
+  const headers = { host: path, ...loginAt(upstream) };
+  request({ method: 'CONNECT', path, headers, createConnection: () => outside })
+    .on('error', () => outside.destroy())
+    .on('connect', ({ statusCode }: IncomingMessage, _socket, head: Buffer) => {
+      if (statusCode !== 200) return void outside.destroy(new Error(`the proxy answered ${statusCode}`));
+      outside.unshift(head);
+      join();
+    })
+    .end();
+}

@@ -1,0 +1,49 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { writeDurably } from '@idunn/release';
+import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+
+export const BUILD_LABEL = 'idunn.build';
+
+export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
+
+/** The value of `BUILD_LABEL` on a target's layers. No two fleets share the directory of their stages. */
+export const layerOwner = (stages: string, target: string): string => shortHash(`${stages}/${target}`);
+
+/** Has a file for each target with layers. A dot before the name marks a removed target. */
+export const layerKeys = (stages: string): string => join(dirname(stages), 'layer-keys');
+
+/**
+ * A random text for the history of a target's layers. Podman reuses any image whose history fits, even a pulled one.
+ * So a branch that knew production's history could plant a layer as its own base image.
+ */
+export async function layerKey(stages: string, target: string): Promise<string> {
+  const file = join(layerKeys(stages), target);
+  await makeDirectory(dirname(file));
+  if (!existsSync(file)) await writeDurably(file, randomUUID(), 0o600);
+  return readFile(file, 'utf8');
+}
+
+/** Removes all layers of a removed target. What the engine keeps now is tried again with the next removal. */
+export async function removeLayers(engine: ContainerEngine, stages: string, target: string): Promise<void> {
+  const directory = layerKeys(stages);
+  if (existsSync(join(directory, target))) await writeDurably(join(directory, `.${target}`), '', 0o600);
+  await unlinkIfThere(join(directory, target));
+  const now = await namesIn(directory);
+  for (const name of now.filter((one) => one.startsWith('.'))) {
+    const isBack = now.includes(name.slice(1));
+    if (isBack || (await removeAll(engine, layerOwner(stages, name.slice(1)))))
+      await unlinkIfThere(join(directory, name));
+  }
+}
+
+/** The engine lists only layers without a child, so each round may uncover more. */
+async function removeAll(engine: ContainerEngine, owner: string, before: readonly string[] = []): Promise<boolean> {
+  const listed = await engine.unnamedImages(`${BUILD_LABEL}=${owner}`);
+  if (!listed.ok || listed.value.every((id) => before.includes(id))) return listed.ok && listed.value.length === 0;
+  for (const id of listed.value) await engine.removeImage(id);
+  return removeAll(engine, owner, listed.value);
+}
