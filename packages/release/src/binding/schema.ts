@@ -130,6 +130,7 @@ const state = z.strictObject({
 const workload = z.strictObject({
   driver: z.enum(['process', 'systemd', 'container', 'nomad', 'static-release']).default('process'),
   single_process: z.boolean().default(false),
+  workers: z.boolean().optional(),
   unit_namespace: z
     .string()
     .regex(/^[A-Za-z0-9][\w-]{0,62}$/, 'up to 63 letters, digits, dashes and underscores')

@@ -62,6 +62,7 @@ export const FEATURES = {
   export: 'exporting and pushing a build',
   signer: 'a signer named in the binding',
   keys: 'idunn key create and rotate',
+  previews: 'previews',
   adopt: 'idunn adopt',
   tenant: 'a tenant',
   steward: 'a steward',

@@ -7,6 +7,7 @@ const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-
 const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
 const OWN_LANGUAGE = 'Take tools out of the binding, and name the machine’s own programs there.';
 const OWN_SERVER = 'Keep the binding that idunn add wrote, or use a hosted server.';
+const NO_PREVIEWS = 'Take [previews] out of the binding, or run the service on the daemon’s own machine.';
 const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const OWN_DATABASE = 'To manage the database yourself, write own_database = true in place of mysql in [state].';
@@ -41,6 +42,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,
+    previews: NO_PREVIEWS,
     'open-backup': 'Unpack the backup there with tar, or restore it into another service.',
     tenant: OWN_MACHINE,
     steward: OWN_MACHINE,
@@ -79,6 +81,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'open-files': 'Take limits.open_files out of the binding.',
     'loopback-provider': 'Bind the provider to an address that the pods can reach.',
     adopt: OWN_MACHINE,
+    previews: NO_PREVIEWS,
     tenant: OWN_MACHINE,
     region: 'Take [region] out of the binding: the cluster replaces lost pods.',
   },
@@ -94,6 +97,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     mysql: NO_REGION,
     dependencies: NO_REGION,
     links: NO_REGION,
+    previews: NO_REGION,
     // Its stores follow from the plan that served last, which only one machine has.
     'image-source': NO_REGION,
     signer: 'Take [signer] out of the binding.',

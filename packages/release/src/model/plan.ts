@@ -139,6 +139,11 @@ export interface LaunchContract {
   readonly cwd?: { readonly artifact: string; readonly path: string };
   /** If omitted, the whole release is read-only. */
   readonly writable?: WritablePaths;
+  /**
+   * Every program sees only its own files, and has only a loopback of its own. With `relaysPort` the program listens on
+   * a port there, and a relay serves the endpoint's socket.
+   */
+  readonly isolated?: { readonly relaysPort: boolean };
   readonly environment: Readonly<Record<string, LaunchValue>>;
   /** Each becomes a 0600 file `secrets/<name>` of the activation directory, and the value of its variables (F30). */
   readonly secrets: readonly SecretGrant[];

@@ -34,6 +34,7 @@ import { checkErrorPages, compileErrorPages, errorPageArtifacts } from './error-
 import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
 import type { HostFacts } from './host-facts.ts';
+import { checkIsolation, checkSourceSecrets, withIsolation } from './isolation.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
@@ -81,7 +82,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   // A manager creates the control groups, even if the daemon could not.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
   const isBuiltHere = bound.binding.prebuilt === undefined && inputs.package === undefined;
-  const asked = isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding);
+  const asked = withoutWorkers(isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding), bound.binding);
   if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
   const inCluster = isClusterBinding(bound.binding);
   const unlike = inCluster
@@ -97,6 +98,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...(inCluster ? [] : checkCapacity(asked, bound, hostFacts)),
     ...checkCompanions(asked, bound, hostFacts),
     ...checkRelations(asked, bound),
+    ...checkIsolation(fleet, { binding: bound, recipe: asked }),
     ...checkServerUse(bound, hostFacts),
     ...checkErrorPages(asked, bound),
     ...checkServerStore(asked, bound),
@@ -109,6 +111,8 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   const { binding } = bound;
   const common = compileCommon(inputs, recipe);
   const { runners } = common;
+  const ofSteps = checkSourceSecrets(bound, plannedSecrets({ runners }));
+  if (ofSteps.length > 0) return refusedFaults(ofSteps);
   if (recipe.static_release !== undefined) {
     const site = compileSite(fleet, recipe.static_release, binding);
     const unasked = unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ runners })));
@@ -117,12 +121,16 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
   // Parsing refuses a recipe without health (F23).
   if (recipe.health === undefined) throw new TypeError('an unchecked recipe');
   const managed = compileManager({ fleet, bound, asked, host: hostFacts });
-  const launch = withPodEndpoint({ ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed });
+  const unisolated = withPodEndpoint({ ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed });
+  const launch = withIsolation(unisolated, binding);
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);
   const given = plannedSecrets({ launch, runners }).map(({ name }) => name);
-  const exposedLogin = checkServerSecret(inputs.beforeTrial ?? bound, given);
+  const exposedLogin = [
+    ...checkServerSecret(inputs.beforeTrial ?? bound, given),
+    ...checkSourceSecrets(bound, launch.secrets),
+  ];
   const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...exposedLogin];
   if (unfenced.length > 0) return refusedFaults(unfenced);
   const rehearsal = state !== null && health.kind !== 'idunn' ? compileRehearsal(binding) : null;
@@ -200,6 +208,9 @@ function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
   return { ...asked, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
 }
 
+const withoutWorkers = (asked: RecipeDocument, { workload }: Binding): RecipeDocument =>
+  workload.workers === false ? { ...asked, recipe: { ...asked.recipe, process: undefined, job: undefined } } : asked;
+
 /**
  * Lists what the binding grants but the recipe does not request. The program gets none of it, because a name needs both
  * a value in the binding and a request in the recipe.
@@ -258,9 +269,9 @@ const compileContracts = ({ contract = [] }: Recipe): Pick<Plan, 'contracts'> =>
 const compileSteward = ({ steward }: Binding): Steward | null =>
   steward === undefined ? null : { user: steward.user, store: steward.store };
 
-function compileRehearsal({ rehearsal }: Binding): RehearsalContract {
+function compileRehearsal({ rehearsal, preview_of: production }: Binding): RehearsalContract {
   const { timeout_ms: timeoutMs, copy_limit_bytes: copyLimitBytes, network } = rehearsal;
-  return { timeoutMs, copyLimitBytes, ...(network === true && { network }) };
+  return { timeoutMs, copyLimitBytes, ...(network === true && production === undefined && { network }) };
 }
 
 function compileRollout({ rollout: { strategy, reason } }: Binding): RolloutContract {

@@ -60,6 +60,12 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
 export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>
   dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
 
+/** Whether both belong to one preview, or both to none. */
+export const isSamePreview = (one: Binding, other: Binding): boolean => previewOf(one) === previewOf(other);
+
+const previewOf = ({ preview_of: production, part_of: app, target }: Binding): string | null =>
+  production === undefined ? null : (app ?? target);
+
 const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
 
 /**
@@ -94,7 +100,9 @@ export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): D
     address: addressOfBinding(binding),
     dependencies: [
       ...open.map(({ kind, capability, schema, provider }) => {
-        const candidates = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
+        const named = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
+        // A preview offers what its production does, and neither may take the other for its provider.
+        const candidates = named.filter((one) => isSamePreview(binding, fleet.bindings.get(one)?.binding ?? binding));
         return { kind, capability, schema, candidates };
       }),
       ...linksOf(binding),

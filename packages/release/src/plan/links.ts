@@ -67,7 +67,10 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
 function portOf({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
   if (link !== undefined) return link.port;
   const { network = 'host', port } = containerOf(launch) ?? {};
-  if (!address || !isLoopback(address.host) || ['host', 'none'].includes(network)) return undefined;
+  if (!address || !isLoopback(address.host)) return undefined;
+  // Only a link leads out of a preview's network.
+  if (launch.isolated) return address.port;
+  if (['host', 'none'].includes(network)) return undefined;
   const isAsked = hasSlot(launch, `dependency-host:${capability}`);
   return isAsked && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
 }

@@ -32,6 +32,7 @@ export const IN_BINDING: readonly Use[] = [
   ['replicas', { at: ['replicas'], when: isNot(1), feature: 'replicas' }],
   ['region', { at: ['region'], feature: 'services of a region' }],
   ['tenant', { at: ['tenant'], feature: 'services of a tenant' }],
+  ['previews', { at: ['previews'], feature: 'previews' }],
   ['steward', { at: ['steward'], feature: 'stewards' }],
   ['prebuilt', { at: ['prebuilt'], feature: 'prebuilt artifacts' }],
   ['push', { at: ['source', 'push'], when: isNot(false), feature: 'pushed commits' }],

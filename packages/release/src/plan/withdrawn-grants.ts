@@ -94,6 +94,12 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
       `runs under the driver "${launch.manager?.driver ?? 'process'}", with the settings of its time`,
     ],
     [['workload', 'user'], isEqual(launch.identity ?? null, compileIdentity(binding, host)), `runs as ${users}`],
+    [['preview_of'], binding.preview_of === undefined || launch.isolated !== undefined, 'is not isolated'],
+    [
+      ['workload', 'workers'],
+      binding.workload.workers !== false || !(launch.companions ?? launch.jobs),
+      'has workers or jobs',
+    ],
     [['workload', 'single_process'], binding.workload.single_process || !launch.singleProcess, 'counts as one process'],
     limit('memory_bytes', launch.limits.memoryBytes),
     limit('processes', launch.limits.processes),

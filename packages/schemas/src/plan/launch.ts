@@ -101,6 +101,8 @@ export const launch = z.object({
   manager: z.exactOptional(manager),
   /** Scratch paths and mounted stores in the service's artifact. If omitted, the artifact is read-only. */
   writable: z.exactOptional(writablePaths),
+  /** Set for a preview. With `relaysPort`, a relay leads from the endpoint's socket to the program's port. */
+  isolated: z.exactOptional(z.object({ relaysPort: z.boolean() })),
   singleProcess: z.boolean(),
   links: z.exactOptional(z.array(link)),
   compiled: z.exactOptional(z.array(compiledFile)),

@@ -35,6 +35,8 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
       const message = 'workload.container_root: the image has its own users, so no alternate_user or state.group';
       return [faultAt(document, ['workload', 'container_root'], 'invalid-value', message)];
     }
+    // A preview gets a network of its own, whatever the binding names.
+    if (binding.preview_of !== undefined) return [];
     if (service.port !== undefined) {
       const message =
         'workload.network: in "host" two builds cannot both listen on service.port; leave one of them out';
@@ -57,8 +59,9 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
     ...(binding.workload.container_root && { root: mayBeRoot(binding) ? 'unmapped' : 'mapped' }),
     ...(binding.workload.container_root && dockerfileOf(recipe)?.read_only !== true && { writable: true }),
   }),
-  isGranted: ({ network, mounts, devices, port, root }, { target, workload, link }) =>
-    (network === (workload.network ?? usualNetwork(port)) ||
+  isGranted: ({ network, mounts, devices, port, root }, { target, workload, link, preview_of: production }) =>
+    ((production !== undefined && network === 'none') ||
+      network === (workload.network ?? usualNetwork(port)) ||
       (link !== undefined && workload.network === undefined && network === 'bridge')) &&
     (root !== 'unmapped' || mayBeRoot({ target, workload })) &&
     mounts.every((mount) => workload.mount.some((granted) => digestJson(granted) === digestJson(mount))) &&
