@@ -11,7 +11,7 @@ import type {
   Separation,
   WorkloadDriverOptions,
 } from '@idunn/drivers';
-import type { Outcome } from '@idunn/kernel';
+import type { Outcome, Refusal } from '@idunn/kernel';
 import type { HostPort, Plan, ReleaseService, RouteContract, StateContract } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
@@ -75,6 +75,8 @@ export interface LocalHost extends Host {
   readonly adoption: HostAdoption;
   /** Whether Idunn can create control groups. Root can, even if none is delegated to it. */
   readonly hasControlGroups: boolean;
+  /** Starts a program as a preview's would be started. Returns why this machine cannot, or `null`. */
+  readonly whyNotIsolated: () => Promise<Refusal | null>;
   readonly teardown: Teardown;
   readonly region: HostRegion;
   /** Refuses a plan that needs what this system cannot do. */
@@ -91,7 +93,7 @@ export interface LocalHost extends Host {
   readonly close: () => Promise<void>;
 }
 
-type LinuxPort = 'route' | 'routeSettings' | 'certificates' | 'backups';
+type LinuxPort = 'route' | 'routeSettings' | 'certificates' | 'backups' | 'whyNotIsolated';
 
 /** The local host of any system. Windows carries no traffic and takes no backups. */
 export type PortableHost = Omit<LocalHost, LinuxPort> & Partial<Pick<LocalHost, LinuxPort>>;

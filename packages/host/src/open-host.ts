@@ -112,6 +112,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     }),
     ...(linux && {
       restore,
+      whyNotIsolated: linux.whyNotIsolated,
       tryBuild: buildTrier(options, linux, servers, inBackground),
       exec: { start: (...asked) => linux.workload.startExec(...asked) },
       route: traffic.routes,

@@ -12,6 +12,7 @@ import {
   moveToScope,
   type ProcessDriver,
   trySandbox,
+  whyNotIsolated,
 } from '@idunn/drivers';
 import { createContainers } from './containers.ts';
 import { createManagers } from './managers.ts';
@@ -38,6 +39,7 @@ export async function openLinuxRuntime(context: RuntimeContext): Promise<LinuxRu
     lease,
     managers,
     bubblewrap,
+    hidden,
     digests,
     delegated,
     probeServer: probeServerProgram(),
@@ -74,6 +76,7 @@ export async function openLinuxRuntime(context: RuntimeContext): Promise<LinuxRu
       rehearsalSandbox,
       containers,
       trySandbox: () => trySandbox({ fleet: name, bubblewrap, delegated, uid, timers }),
+      whyNotIsolated: () => whyNotIsolated({ bubblewrap }, workload.endsProvable),
       tryDriver: managers.tryDriver,
       endLeftoverBuilds: () => void containerRunner.endLeftovers(),
     },

@@ -8,7 +8,7 @@ import type {
   WiredWorkload,
   WorkloadDriverOptions,
 } from '@idunn/drivers';
-import type { Outcome } from '@idunn/kernel';
+import type { Outcome, Refusal } from '@idunn/kernel';
 import type { DigestMemo, Directories, LocalReleaseOptions, MachineManager, Plan, RunnerPort } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Containers } from './containers.ts';
@@ -48,6 +48,7 @@ export interface LinuxDrivers {
   readonly containers: Containers;
   /** Starts a real sandbox, as the runner of a step would. */
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
+  whyNotIsolated(): Promise<Refusal | null>;
   /** Checks that the program behind a driver is there and usable. */
   readonly tryDriver: (driver: MachineManager) => Promise<DriverTrial>;
   /** Removes, in the background, the build containers that a crash left. */

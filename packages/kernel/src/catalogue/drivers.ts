@@ -35,6 +35,10 @@ export const driversErrors = entries({
     reason: 'The scratch paths and mounted stores of a program cannot be made on this machine.',
     remedy: 'Install bubblewrap and let it make namespaces; idunn doctor says what is in the way.',
   }),
+  'isolation-unavailable': userRetryable({
+    reason: 'This machine cannot keep a preview from the files and ports of other services.',
+    remedy: 'Run the daemon as root on Linux 5.8 or newer, and install bubblewrap, util-linux and mount.',
+  }),
   'join-unsupported': userFinal({
     reason: 'The driver in the binding cannot run this worker, job or command.',
     remedy: 'Choose a workload.driver that can run them, or take them out of the recipe.',

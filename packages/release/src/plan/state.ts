@@ -26,6 +26,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
     ...server,
     ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
+    ...(binding.preview_of !== undefined && { isolated: true }),
     lease: hasRows ? 'rows' : 'file',
     fence: fenceOfStores,
   };

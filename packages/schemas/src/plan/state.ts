@@ -40,6 +40,8 @@ export const state = z.object({
   mysql: z.exactOptional(postgresStore),
   /** A deployment's backup of many files is a directory, which shares unchanged files with earlier ones. */
   backupInParts: z.exactOptional(z.literal(true)),
+  /** Set for a preview. A temporary server with a copy of this state sees only its own files, and has no network. */
+  isolated: z.exactOptional(z.literal(true)),
   /**
    * The group of the state's files. Defaults to the workload's own group. Set only if the workload has its own user.
    */

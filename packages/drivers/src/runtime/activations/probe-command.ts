@@ -19,9 +19,10 @@ export type ProbeWords =
 /** Below these limits the probe server, a Node program, could starve the service. */
 const ROOM = { memoryBytes: 201_326_592, processes: 32, openFiles: 64 } as const;
 
-/** A manager's confinement must also hold for the probe command. The command of an image can run nowhere else. */
-const runsInside = ({ manager, program, limits }: LaunchContract): boolean =>
+/** A manager's confinement must also hold for the probe command. That of an image or a preview can run nowhere else. */
+const runsInside = ({ manager, program, limits, isolated }: LaunchContract): boolean =>
   program.kind === 'image' ||
+  isolated !== undefined ||
   (manager !== undefined &&
     Object.entries(ROOM).every(([name, least]) => (limits[name as keyof typeof ROOM] ?? least) >= least));
 

@@ -3,7 +3,7 @@ import { lchown, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type ContainerContract, hasOwnNetwork } from '@idunn/release';
-import { KILLED_FIRST } from '../../system/background/priority.ts';
+import { KILLED_FIRST, PREVIEW_WEIGHT } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { linkHost } from '../process/database-relay/destinations.ts';
 import { SECRETS_INSIDE } from '../process/gate/orders.ts';
@@ -94,7 +94,9 @@ export async function specOf(
       ...granted,
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
       GroupAdd: [...groups, ...(contract.writable === true && !hasRoot ? [IMAGE_GROUP] : [])].map(String),
-      ...(copy !== null && { OomScoreAdj: KILLED_FIRST }),
+      ...((copy !== null || request.launch.isolated) && { OomScoreAdj: KILLED_FIRST }),
+      // An engine's shares are about ten times a control group's weight.
+      ...(request.launch.isolated && { CpuShares: PREVIEW_WEIGHT * 10 }),
       ReadonlyRootfs: contract.writable !== true,
       // Many images listen on port 80. That is safe, because the container has its own network namespace.
       ...(contract.port === undefined && hosts.length === 0

@@ -211,9 +211,8 @@ export function createProcessSupervisor(
     clearManagers: async (target) => (usesManagers() ? (await managed()).clear(target) : ok('removed')),
     watch(handle) {
       deaths.watch(handle, filesOf(handle.activation).alive);
-      if (handle.identity.manager === undefined) return;
-      void managed().then((part) => part.listen(handle.activation));
       void superviseOuterRelay(handle.activation, options, closed.signal);
+      if (handle.identity.manager !== undefined) void managed().then((part) => part.listen(handle.activation));
     },
     subscribe: (listener) => deaths.subscribe(listener),
     async stop(handle, graceMs) {

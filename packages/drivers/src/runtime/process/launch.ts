@@ -6,6 +6,7 @@ import { isatty } from 'node:tty';
 import type { Exit } from '@idunn/authority';
 import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
 import { spawnWithoutFork } from '@idunn/kernel/spawn';
+import { yieldToServices } from '../../system/background/priority.ts';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Pipes, StandardStream } from '../supervisor/joining.ts';
@@ -21,6 +22,8 @@ export interface Birth {
   readonly wrapper: readonly string[];
   /** A mount namespace to enter first. The caller closes it. */
   readonly namespace?: Namespace | null;
+  /** Whether it yields memory, CPU and disk time to other services. */
+  readonly yields?: boolean;
   /** The argv prefix of a sandbox. The program leads a session of its own inside it. */
   readonly sandbox?: readonly string[];
   /** The fifo that signals the program's death, and its descriptor in the child. A task has none. */
@@ -62,6 +65,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
       }),
     );
     child.unref();
+    if (birth.yields === true && hasPid(child)) yieldToServices(child.pid);
     if (hasPid(child)) return ok(child.on('error', () => {}));
     const error = await new Promise<Error>((resolve) => child.once('error', resolve));
     return notStartable(birth.words.argv[0], messageOf(error));

@@ -26,6 +26,8 @@ export interface ProcessDriverOptions extends WorkloadDriverOptions {
   readonly probeServer?: readonly [string, ...string[]];
   /** What makes the state read-only for `idunn exec`; by default `bwrap` in one of the usual places. */
   readonly bubblewrap?: Bubblewrap;
+  /** Idunn's own directories, all states, and the files of secrets. An isolated program sees none of them. */
+  readonly hidden?: () => readonly string[];
   /** Reads who holds the lease. Without it, programs with their own users never get access to their state. */
   readonly lease?: Pick<LeasePort, 'read'>;
   /** Digests that planning has already computed, so that an interpreter is read once. */

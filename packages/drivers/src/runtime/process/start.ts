@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import type { ProcessHandle } from '@idunn/authority';
 import { digestJson, type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LaunchContract } from '@idunn/release';
-import { type Hierarchy, makeGroup, removeGroup } from '../../system/linux/control-group.ts';
+import { ifAllowed, PREVIEW_WEIGHT } from '../../system/background/priority.ts';
+import { type Hierarchy, makeGroup, removeGroup, setGroup } from '../../system/linux/control-group.ts';
 import { identify, type Standpoint } from '../../system/linux/identity.ts';
 import { dropLimits, holdLimits, type LimitPlan } from '../../system/linux/limits.ts';
 import { ownerOf } from '../../system/user/give.ts';
@@ -11,10 +12,12 @@ import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
 import { isSegment } from '../activations/activation-directory.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { StartRequest } from '../supervisor/port.ts';
+import { withRelays } from './database-relay/addresses.ts';
 import type { FileDigests } from './file-digests.ts';
 import { type FoundProcess, findProcess } from './find.ts';
-import { type LauncherBirth, orderLauncher } from './gate/launcher-birth.ts';
+import { type LauncherBirth, orderLauncher, probeOrders } from './gate/launcher-birth.ts';
 import { whenGateStateKnown } from './gate/open-gate.ts';
+import { isolatedNamespace } from './isolation/views.ts';
 import { ALIVE_DESCRIPTOR, ALIVE_PAST_LAUNCHER, type Birth, giveBirth, whenExeced } from './launch.ts';
 import { executed } from './launched.ts';
 import type { ProcessDriverOptions } from './options.ts';
@@ -74,25 +77,34 @@ export function earlierStart(
 }
 
 async function startFirst(
-  request: StartRequest,
+  asked: StartRequest,
   context: StartContext,
   group: string | null,
 ): Promise<Outcome<ProcessHandle>> {
   const { files, machine, options } = context;
+  const isIsolated = asked.launch.isolated !== undefined;
+  const reaching = isIsolated
+    ? await withRelays(asked, { files, role: 'service', isOffline: true }, options)
+    : ok(asked);
+  if (!reaching.ok) return reaching;
+  const request = reaching.value;
   const { activation } = request.activation;
   const [program] = request.command.argv;
   const running = await executed(request.command, context.digests);
   if (!running.ok) return running;
   const { words, marks } = running.value;
   const runs = await runsAs(request, files);
-  const opened = await namespaceFor(request, runs, options);
+  const opened = await (isIsolated ? isolatedNamespace : namespaceFor)(request, runs, options);
   if (!opened.ok) return opened;
   using namespace = opened.value;
   const prepared = prepareGroups(request.launch, activation, machine, group, options.fleet);
   if (!prepared.ok) return prepared;
   const { groups, wrapper } = prepared.value;
   const become = userWords(runs);
-  const ordered = request.start === 'gated' ? await orderLauncher(request, words, wrapper, files, runs) : ok(null);
+  const probe = isIsolated ? probeOrders(words, files, options.probeServer) : undefined;
+  // In a network of its own, the launcher starts the relay and the probe server.
+  const hasLauncher = isIsolated || request.start === 'gated';
+  const ordered = hasLauncher ? await orderLauncher(request, words, wrapper, files, runs, undefined, probe) : ok(null);
   if (!ordered.ok) {
     clearGroups(activation, machine, group, options.fleet);
     return ordered;
@@ -105,6 +117,7 @@ async function startFirst(
     stdio: output.stdio,
     groups,
     namespace,
+    yields: isIsolated,
     alive: { fifo: files.alive, at: launcher === null ? ALIVE_DESCRIPTOR : ALIVE_PAST_LAUNCHER },
     ...(launcher === null ? { words, wrapper: [...wrapper, ...become] } : { words: launcher.words, wrapper: become }),
   };
@@ -146,6 +159,10 @@ export function prepareGroups(
   if (!isSegment(activation)) throw new TypeError('an activation id is one plain path segment');
   const unified = machine.room === null || group === null ? null : { hierarchy: machine.room.hierarchy, path: group };
   if (unified !== null) makeGroup(unified.hierarchy, unified.path);
+  // Between control groups the kernel shares by weight. Without the controller, `nice` counts.
+  for (const file of unified !== null && launch.isolated ? ['cpu.weight', 'io.weight'] : []) {
+    ifAllowed(() => unified && setGroup(unified.hierarchy, unified.path, file, PREVIEW_WEIGHT));
+  }
   const held = holdLimits(launch.limits, {
     hierarchies: machine.hierarchies,
     group: unified,

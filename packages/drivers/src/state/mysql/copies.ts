@@ -72,7 +72,7 @@ export async function emptyCopy(
   context: Parameters<typeof startTemporary>[0],
 ) {
   const { undo, signal } = context;
-  const { admin, scratch } = await startTemporary(context, server, settings);
+  const { admin, scratch } = await startTemporary(context, server, settings, source.state.isolated);
   const session = undo.adopt(await openSession(admin, { signal }), (open) => open.close());
   const db: MysqlDatabase = { ...source, admin, session };
   await createDatabase(db, db.name, collation);

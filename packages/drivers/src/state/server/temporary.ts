@@ -103,10 +103,11 @@ export async function keptTemplate(
 /** Starts a server as `serverUser`. It is ready once its error output has `readyAt`. */
 export function launchServer(
   argv: readonly string[],
-  { readyAt, endedBy }: { readonly readyAt: string; readonly endedBy: 'QUIT' | 'KILL' },
+  { readyAt, endedBy, sandbox }: Readonly<{ readyAt: string; endedBy: 'QUIT' | 'KILL'; sandbox: readonly string[] }>,
   signal: AbortSignal,
 ): AsyncDisposable & { readonly ready: Promise<void> } {
-  const child = spawn(SETPRIV, [`--pdeathsig=${endedBy}`, ...userWords(serverUser()).slice(1), ...argv], {
+  const [first = '', ...words] = [...sandbox, SETPRIV, `--pdeathsig=${endedBy}`, ...userWords(serverUser()).slice(1)];
+  const child = spawn(first, [...words, ...argv], {
     cwd: '/',
     env: { LC_ALL: 'C' },
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -29,6 +29,16 @@ export function lowerPriority(pid: number, nice: number): void {
   if (session === String(pid)) ifAllowed(() => writeFileSync(`/proc/${pid}/autogroup`, String(nice)));
 }
 
+const PREVIEW_NICE = 10;
+/** A preview's claim to CPU and disk time, where that of other control groups is 100. */
+export const PREVIEW_WEIGHT = 10;
+
+/** Lowers a preview's process that was just spawned, and then the children that it may have already. */
+export function yieldToServices(pid: number): void {
+  lowerPriority(pid, PREVIEW_NICE);
+  for (const child of withDescendants([pid], new Map()).slice(1)) lowerPriority(child, PREVIEW_NICE);
+}
+
 /**
  * These processes and their descendants. `parents` is the caller's cache, which this updates: to read every process of
  * the machine at each search took a tenth of a core.

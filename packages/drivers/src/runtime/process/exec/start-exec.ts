@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '../../../system/files.ts';
 import { legacyGroups } from '../../../system/linux/limits.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import { namesOf } from '../../../system/sandbox/own-files.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { prepareStart } from '../../activations/driver.ts';
 import { logPathIn } from '../../activations/log-names.ts';
@@ -13,6 +14,7 @@ import type { ExecOrders } from '../../supervisor/executing.ts';
 import type { Joining, JoinStart, Pipes } from '../../supervisor/joining.ts';
 import type { SeparateUsers, StartRequest } from '../../supervisor/port.ts';
 import { statusOf } from '../find.ts';
+import { namespaceBeside } from '../isolation/views.ts';
 import { JOINED, joinedDirectory, joinedFiles } from '../join/joined-files.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
@@ -88,7 +90,7 @@ export async function startCommand(
   const runs = main.runs ?? null;
   const prepared = await prepareCommand(request, context);
   if (!prepared.ok) return prepared;
-  const confined = isJoined ? ok(null) : await confine(request, context, files.directory, runs);
+  const confined = isJoined ? ok(null) : await confine(prepared.value, context, files.directory, runs, undo);
   if (!confined.ok) return confined;
 
   const stores = withLease ? [] : (state?.stores ?? []);
@@ -98,7 +100,7 @@ export async function startCommand(
   const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, directories, runs });
   if (!keeper.ok) return keeper;
   undo.push(keeper.value.dismiss);
-  if (context.isStopping(activation)) return notServing;
+  if (context.isStopping(activation) || statusOf(main, files, machine.from) !== 'running') return notServing;
   const isManaged = isJoined && main.manager !== undefined;
   if (isManaged) await makeDirectory(joinedDirectory(files));
   const size = isManaged && !isolated.value ? null : terminal;
@@ -164,8 +166,22 @@ async function prepareCommand(request: ExecOrders, context: ExecContext): Promis
   return words.ok ? ok({ ...prepared.value, command: words.value }) : words;
 }
 
-async function confine(request: ExecOrders, { options }: ExecContext, directory: string, runs: RunsAs | null) {
+async function confine(
+  request: StartRequest,
+  { options }: ExecContext,
+  directory: string,
+  runs: RunsAs | null,
+  undo: (() => unknown)[],
+): Promise<Outcome<readonly string[]>> {
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
+  if (request.launch.isolated) {
+    const opened = await namespaceBeside(request, runs, options);
+    if (!opened.ok) return opened;
+    undo.push(() => opened.value[Symbol.dispose]());
+    // Not the stores' real paths: the service could link a store to any directory.
+    const words = await readOnlyWords(bubblewrap, [request.state?.root ?? [], directory].flat().flatMap(namesOf), runs);
+    return words.ok ? ok([...opened.value.words(), ...words.value]) : words;
+  }
   const view = await prepareView(request, runs, options);
   if (!view.ok) return view;
   return readOnlyWords(bubblewrap, [...statePaths(request.state), directory], runs, viewWords(view.value));

@@ -1,10 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { placePrivate } from '../../../system/files.ts';
+import { placePrivate, readOwnIfThere } from '../../../system/files.ts';
 import { leaseFileOf } from '../../../system/user/lease-carriers.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { type RunsAs, SETPRIV } from '../../../system/user/setpriv.ts';
 import { endpointSocketIn } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
+import { probeEnvironment } from '../../activations/probe-command.ts';
 import type { ImagePrograms } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { forwardsOf } from '../database-relay/addresses.ts';
@@ -22,6 +23,8 @@ const innerFile = import.meta.url.endsWith('.ts')
   : '../database-relay/inner-relay.js';
 const INNER_RELAY = fileURLToPath(new URL(innerFile, import.meta.url));
 const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
+/** Outside a container, nothing else would end a helper when its program ends. */
+const WITH_PARENT = [SETPRIV, '--pdeathsig=KILL', '--'] as const;
 
 type Inside = ImagePrograms['inside'];
 
@@ -51,8 +54,9 @@ export async function orderLauncher(
   if (request.start === 'gated' && state?.lease !== 'file')
     throw new TypeError('a gated start has its lease in a file');
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
-  const { manager } = request.launch;
-  const port = manager?.driver === 'container' ? manager.port : undefined;
+  const { manager, isolated } = request.launch;
+  const relayed = isolated?.relaysPort === true ? request.activation.endpoint?.port : undefined;
+  const port = manager?.driver === 'container' ? (manager.port ?? relayed) : relayed;
   const orders = {
     stateId: state?.stateId ?? '',
     opened: files.opened,
@@ -66,6 +70,19 @@ export async function orderLauncher(
   const launcher = await placeOrders(request, words, files, runs, inside, orders);
   if (!launcher.ok || wrapper.length === 0) return launcher;
   return ok({ ...launcher.value, gate: { ...launcher.value.gate, passing: digestJson(orders.argv) } });
+}
+
+/** The orders for the probe server, if the activation's probe command runs inside the service. */
+export function probeOrders(
+  { environment, cwd }: LaunchWords,
+  files: ProcessFiles,
+  server: LaunchWords['argv'] | undefined,
+): GateOrders['probe'] {
+  const minted = readOwnIfThere(files.probe);
+  if (minted === null || server === undefined) return undefined;
+  // Only now are the secrets and the image's settings known.
+  const known = { environment: probeEnvironment(environment), cwd };
+  return { ...(JSON.parse(minted) as object), ...known, server: [...server, files.orders] };
 }
 
 /** Writes the orders of a task in a container, or with a relay to its database. Its launcher waits for no grant. */
@@ -93,13 +110,17 @@ async function placeOrders(
   const { memoryBytes, processes } = request.launch.limits;
   if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
   if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
+  const forwards = forwardsOf(request);
+  const isNative = request.launch.isolated !== undefined && inside === undefined && own.opened !== undefined;
   const orders: GateOrders = {
     schema: 'idunn.gate-orders/v1',
     activation,
     socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
-    ...relayOrders(portRelay, forwardsOf(request), files, inside),
     ...own,
+    ...(isNative
+      ? nativeHelpers(portRelay, forwards, own.probe, files)
+      : relayOrders(portRelay, forwards, files, inside)),
     environment: words.environment,
   };
   await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
@@ -121,6 +142,20 @@ function relayOrders(
   if (forwards.length === 0) return portRelay === undefined ? {} : { portRelay };
   const program: LaunchWords['argv'] = portRelay ?? [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY];
   return { databaseRelay: [...program, files.orders], forwards };
+}
+
+/** The helpers of an isolated service outside a container. Its relay outlasts SIGTERM, for the last requests. */
+function nativeHelpers(
+  portRelay: GateOrders['portRelay'],
+  forwards: NonNullable<GateOrders['forwards']>,
+  probe: GateOrders['probe'],
+  { orders }: ProcessFiles,
+): Pick<GateOrders, 'databaseRelay' | 'forwards' | 'probe'> {
+  const relay = portRelay ? [...portRelay, orders] : [...nodeIn(undefined), INNER_RELAY, orders, 'outlast'];
+  return {
+    ...((portRelay !== undefined || forwards.length > 0) && { databaseRelay: [...WITH_PARENT, ...relay], forwards }),
+    ...(probe && { probe: { ...probe, server: [...WITH_PARENT, ...probe.server] } }),
+  };
 }
 
 /** The command of a task in a sandbox. If it needs a relay, that is a launcher, which starts both. */

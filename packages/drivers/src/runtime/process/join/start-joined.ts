@@ -11,6 +11,7 @@ import { userWords } from '../../../system/user/setpriv.ts';
 import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FileDigests } from '../file-digests.ts';
 import { statusOf } from '../find.ts';
+import { namespaceBeside } from '../isolation/views.ts';
 import { ALIVE_DESCRIPTOR, type Child, follow, giveBirth, whenExeced } from '../launch.ts';
 import { executed } from '../launched.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
@@ -57,7 +58,8 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, conte
   const { words, marks } = running.value;
   const limit = openFilesWords(request.launch.limits, machine.prlimit);
   if (!limit.ok) return limit;
-  const opened = await namespaceFor(request, main.runs ?? null, options);
+  const isIsolated = request.launch.isolated !== undefined;
+  const opened = await (isIsolated ? namespaceBeside : namespaceFor)(request, main.runs ?? null, options);
   if (!opened.ok) return opened;
   using namespace = opened.value;
   const unleased = await withoutLease(request, options);
@@ -84,6 +86,7 @@ export async function spawnJoined(request: JoinStart, files: ProcessFiles, conte
     groups: [group, ...legacyGroups(machine.hierarchies, legacyName(options.fleet, activation))],
     wrapper: [...limit.value, ...become],
     namespace,
+    yields: isIsolated,
     alive: { fifo: own.alive, at: ALIVE_DESCRIPTOR },
   });
   if (!born.ok) return born;

@@ -1,13 +1,11 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { ManagerContract } from '@idunn/release';
-import { readOwnIfThere } from '../../../system/files.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
-import { probeEnvironment } from '../../activations/probe-command.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { filesToReach, forwardsOf, withRelays } from '../database-relay/addresses.ts';
-import { type LauncherBirth, orderLauncher, orderTask } from '../gate/launcher-birth.ts';
+import { type LauncherBirth, orderLauncher, orderTask, probeOrders } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { ProcessContext } from '../start.ts';
@@ -58,15 +56,8 @@ export async function prepareLaunch(
   const isGated = request.start === 'gated';
   const needsLauncher = images !== undefined || forwardsOf(request).length > 0;
   const isLaunchedTask = needsLauncher && role === 'task';
-  const minted = role === 'service' ? readOwnIfThere(files.probe) : null;
-  const server = minted === null ? undefined : options.probeServer && ownProgram(options.probeServer, manager);
-  const probe = server && {
-    ...(JSON.parse(minted ?? '') as object),
-    // Only now are the secrets and the image's settings known.
-    environment: probeEnvironment(words.environment),
-    cwd: words.cwd,
-    server: [...server.argv, files.orders] as const,
-  };
+  const server = role === 'service' ? options.probeServer && ownProgram(options.probeServer, manager) : undefined;
+  const probe = probeOrders(words, files, server?.argv);
   const ordered = isLaunchedTask
     ? await orderTask(request, words, files, runs, images?.inside, attached && images?.inside.streams)
     : isGated || needsLauncher || probe !== undefined
@@ -76,7 +67,12 @@ export async function prepareLaunch(
   const launcher = ordered.value;
   const { read, write } = pathsOf(request, program.value.words, launcher?.words ?? null, files, options);
   const database = isolation !== undefined && images === undefined ? filesToReach(request.login) : [];
-  const more = [isLaunchedTask ? files.orders : [], wrapper?.read ?? [], server?.read ?? [], database].flat();
+  const more = [
+    isLaunchedTask ? files.orders : [],
+    wrapper?.read ?? [],
+    (probe && server?.read) ?? [],
+    database,
+  ].flat();
   const needed = { read: [...new Set([...read, ...more])], write };
   const paths = attached?.isReadOnly === true ? withoutWrites(needed, request.state) : needed;
   const opened = isolates ? ok(null) : await namespaceFor(request, runs, options);

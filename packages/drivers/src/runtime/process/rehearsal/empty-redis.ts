@@ -6,6 +6,7 @@ import { basename, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { NamedServer } from '@idunn/kernel';
 import { installedServers } from '../../../system/installed-servers.ts';
+import { serverSandbox } from '../../../system/sandbox/own-files.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 
 type Variables = Readonly<Record<string, string>>;
@@ -48,9 +49,15 @@ export function toEmptyRedis(environment: Variables, host: string = HOSTED_REDIS
 export async function startEmptyRedis(
   program: string,
   { path, password }: { readonly path: string; readonly password?: string | undefined },
-  { id, runs, stack }: { readonly id: string; readonly runs: RunsAs | null; readonly stack: AsyncDisposableStack },
+  {
+    id,
+    runs,
+    stack,
+    isolated,
+  }: Readonly<{ id: string; runs: RunsAs | null; stack: AsyncDisposableStack; isolated?: boolean }>,
 ): Promise<string | null> {
-  const [file, ...words] = [...userWords(runs), program, '-'];
+  const sandbox = isolated ? await serverSandbox(program, dirname(path)) : [];
+  const [file, ...words] = [...sandbox, ...userWords(runs), program, '-'];
   const hex = Buffer.from(password ?? '')
     .toString('hex')
     .replaceAll(/../g, '\\x$&');

@@ -125,8 +125,9 @@ export class Rehearsals {
     const manager = await taskManager(request.launch, this.#context.options);
     if (!manager.ok) return manager;
     const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
-    // A manager that runs no tasks requires the sandbox, and so do real requests.
-    if (!sandbox.ok && (request.launch.manager ?? request.replay) !== undefined) return sandbox;
+    // A manager that runs no tasks requires the sandbox, and so do real requests and previews.
+    if (!sandbox.ok && (request.launch.manager ?? request.replay ?? request.launch.isolated) !== undefined)
+      return sandbox;
     const reachable = request.replay ? await whatIsReachable(request) : null;
     if (reachable !== null) return refused(refusal('rehearsal-exposed', `the copy could reach ${reachable}.`));
     if (sandbox.ok && manager.value?.images === undefined && !existsSync(request.state.root)) {

@@ -21,11 +21,12 @@ import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { filesToReach, forwardDirectories, forwardsOf, throughLoopback } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
+import { sandboxOf } from '../isolation/views.ts';
 import { executed } from '../launched.ts';
 import { ownProgram, packageOf } from '../managed/paths.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
 import { runAsChild, runUnderManager } from '../tasks/runner.ts';
-import { type MigrationSight, migrationSandbox, SOCKETS } from '../tasks/sandbox.ts';
+import { type MigrationSight, SOCKETS } from '../tasks/sandbox.ts';
 import type { RunTask } from '../tasks/task.ts';
 import { viewWords } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
@@ -137,7 +138,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
             }
           : probe,
       endpoint: activation.endpoint,
-      socket: launch.endpoint?.socket === true ? files.endpoint : null,
+      // Outside a container the rehearser shares a preview's loopback, and no relay runs.
+      socket: launch.endpoint?.socket === true && (manager || !launch.isolated?.relaysPort) ? files.endpoint : null,
       intervalMs: health.intervalMs,
       probeTimeoutMs: health.timeoutMs,
       successes: health.successes,
@@ -202,10 +204,12 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
     const sandbox =
       staging.sandbox === null
         ? []
-        : staging.request.replay
-          ? migrationSandbox(
+        : staging.request.replay || request.launch.isolated
+          ? await sandboxOf(
               staging.sandbox,
+              request.launch,
               await sealedSight(staging, request, runs, { ...view, writable: writable.value }, words),
+              staging.options,
             )
           : sandboxWords(staging.sandbox, view);
     await placePrivate(group, groupOf(staging.machine, id) ?? '');
@@ -220,7 +224,7 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
 const otherSockets = async (request: StartRequest): Promise<string[]> =>
   (await listeningPaths()).filter((path) => !forwardsOf(request).some((own) => own.path === path));
 
-/** Real requests get the sandbox of a migration, which also hides the machine's sockets and /tmp. */
+/** Real requests and previews get the sandbox of a migration, which also hides the machine's sockets and /tmp. */
 async function sealedSight(
   { request: { replay, launch, release }, place, rehearser, options, trial }: Staging,
   start: StartRequest,

@@ -79,7 +79,8 @@ export async function withStandIns<Request extends StartRequest>(
           await once(stack.use(absent).listen({ path: at.path, writableAll: true }), 'listening');
           continue;
         }
-        const why = await startEmptyRedis(server, at, { id: request.activation.activation, runs, stack });
+        const order = { id: request.activation.activation, runs, stack, isolated: launch.isolated !== undefined };
+        const why = await startEmptyRedis(server, at, order);
         if (why !== null)
           return refused(refusal('rehearsal-failed', `${server} did not start in place of ${name}: ${why}`));
       }

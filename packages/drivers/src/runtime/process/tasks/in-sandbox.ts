@@ -2,12 +2,12 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { withOverlays } from '../../../state/trial/overlays.ts';
 import { filesToReach, forwardDirectories, withRelays } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
+import { sandboxOf } from '../isolation/views.ts';
 import { executed } from '../launched.ts';
 import { packageOf } from '../managed/paths.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
 import { runAsChild } from './runner.ts';
-import { migrationSandbox } from './sandbox.ts';
 import type { RunTask, Task } from './task.ts';
 
 export interface Sandbox {
@@ -54,7 +54,7 @@ export async function inSandbox(
     if (!first.ok) return first;
     const relay = first.value === words ? [] : [process.execPath, packageOf(first.value.entry ?? '')];
     const shown = [...relay, ...forwardDirectories(relayed.value, files), ...filesToReach(request.login)];
-    const sandbox = bubblewrap === null ? [] : migrationSandbox(bubblewrap, { ...view, shown });
+    const sandbox = bubblewrap === null ? [] : await sandboxOf(bubblewrap, request.launch, { ...view, shown }, options);
     const order = { request, files, runs, words: first.value };
     return withOverlays(copy, bubblewrap === null ? 'nothing' : 'sandbox', (enter) =>
       runAsChild({ ...order, sandbox: [...enter, ...sandbox] }, { options, machine }, signal),

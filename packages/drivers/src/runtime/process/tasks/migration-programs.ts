@@ -120,7 +120,7 @@ export class MigrationPrograms implements MigrationTasks {
     const sandbox = manager ? ok(null) : await this.#deps.sandbox();
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     // Only the sandbox keeps a release command from reaching a database server.
-    if (!sandbox.ok && transition?.releaseCommand === true) return sandbox;
+    if (!sandbox.ok && (transition?.releaseCommand === true || launch.isolated)) return sandbox;
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');
     for (const made of [temporary, dirname(log)]) await makeDirectory(made);
@@ -136,7 +136,8 @@ export class MigrationPrograms implements MigrationTasks {
     const confined = { bubblewrap: sandbox.ok ? sandbox.value : null, temporary };
     // Bubblewrap fails if a socket has gone by its start. Only a rehearsal can fail at no cost.
     const sockets = copy === undefined ? [] : (await listeningPaths()).filter((path) => path !== login?.socket);
-    const reach = { hidden: this.#deps.hidden(), sockets, network: login !== undefined && login.socket === undefined };
+    const network = login !== undefined && login.socket === undefined && launch.isolated === undefined;
+    const reach = { hidden: this.#deps.hidden(), sockets, network };
     const logLimits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
     const shared = {
       requestId: id,

@@ -49,7 +49,12 @@ export async function startAsChild(
   const limits = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
   if (!limits.ok) return limits;
   const { groups, wrapper } = limits.value;
-  const child = await giveBirth({ ...birth, groups, wrapper: [...wrapper, ...userWords(runs)] });
+  const child = await giveBirth({
+    ...birth,
+    groups,
+    yields: launch.isolated !== undefined,
+    wrapper: [...wrapper, ...userWords(runs)],
+  });
   if (!child.ok) return child;
   child.value.ref();
   backgroundWork.getStore()?.addChild(child.value);

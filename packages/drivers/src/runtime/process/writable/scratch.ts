@@ -31,6 +31,10 @@ export function makeScratch(
   });
 }
 
+/** Returns the /tmp of an isolated activation. It is sticky, so the program cannot replace a mount point in it. */
+export const makeTemporary = (roots: Roots, activation: string): Promise<string> =>
+  makeOnce(roots, activation, 'tmp', (draft) => chmod(draft, 0o1777));
+
 /** Creates a directory with these links, and a mount point for each other entry. */
 export function makeMountPoints(
   roots: Roots,

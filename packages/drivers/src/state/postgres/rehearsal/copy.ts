@@ -34,7 +34,7 @@ export async function withCopy<T>(
   work: (copy: DatabaseCopy) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const beganMs = clock.monotonicMs();
-  await using server = await temporary.start(source.programs, source.serverSettings, signal);
+  await using server = await temporary.start(source.programs, source.serverSettings, signal, source.isolated);
   const created = await createDatabase(server, source);
   if (!created.ok) return created;
   const copy = { ...created.value, source, selection, superuserUrl: server.urlOf(source.database) };

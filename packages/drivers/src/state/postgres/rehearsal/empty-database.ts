@@ -28,7 +28,7 @@ export async function withEmptyDatabase<T>(
   const programs = (await installedPrograms('server', path)).at(-1);
   const remedy = 'Run idunn add postgres, or install the package postgresql.';
   if (!programs) return refused(refusal('postgres-programs-missing', 'PostgreSQL is not installed here.', { remedy }));
-  await using server = await temporary.start(programs, {}, signal);
+  await using server = await temporary.start(programs, {}, signal, state.isolated);
   const plain = { roles: [], rights: [], extensions: [], encoding: 'UTF8', locale: { datctype: 'C.UTF-8' } };
   const empty = await createDatabase(server, { ...plain, ...programs, database: databaseOf(state) });
   return empty.ok ? await work({ url: empty.value.url.replace(/host=[^&]*&/, ''), socket: server.socket }) : empty;

@@ -29,7 +29,7 @@ export async function withLoadedDump<T>(
     return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
   }
   const { database, programs, serverSettings } = source.value;
-  await using server = await deps.temporary.start(programs, serverSettings, signal);
+  await using server = await deps.temporary.start(programs, serverSettings, signal, state.isolated);
   const empty = await createDatabase(server, { ...source.value, extensions: [] });
   if (!empty.ok) return empty;
   const [admin, name, own] = [server.urlOf('postgres'), `${database}_incoming`, identifier(database)];

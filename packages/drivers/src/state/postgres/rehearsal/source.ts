@@ -29,6 +29,7 @@ export interface SourceDatabase extends ServerSurvey, DatabaseContents {
   readonly url: string;
   readonly adminUrl: string;
   readonly programs: Programs;
+  readonly isolated?: true | undefined;
 }
 
 /** Refuses an unfit server, also before the database exists. Throws if a query fails. */
@@ -59,6 +60,7 @@ export async function sourceOf(
     url: url.value,
     adminUrl: admin.value,
     programs: programs.value,
+    isolated: state.isolated,
   });
 }
 

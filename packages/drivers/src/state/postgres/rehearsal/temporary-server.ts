@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory } from '../../../system/files.ts';
+import { serverSandbox } from '../../../system/sandbox/own-files.ts';
 import { letPass } from '../../../system/user/give.ts';
 import { launchServer, ServerPlaces } from '../../server/temporary.ts';
 import { inSession, literal } from '../connection.ts';
@@ -47,6 +48,7 @@ export class TemporaryServers extends ServerPlaces {
     programs: Programs,
     settings: Readonly<Record<string, string>>,
     signal: AbortSignal,
+    isolated = false,
   ): Promise<TemporaryServer> {
     await using undo = new AsyncDisposableStack();
     const { data, scratch, sockets } = await this.place(undo, (root) => templateOf(programs, root));
@@ -57,8 +59,10 @@ export class TemporaryServers extends ServerPlaces {
     const all = { ...settings, ...SETTINGS, unix_socket_directories: `"${sockets}"` };
     const options = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
     // SIGQUIT is PostgreSQL's immediate shutdown: the server ends its children, and writes no checkpoint.
-    const argv = [join(programs.directory, 'postgres'), '-D', data, ...options];
-    await undo.use(launchServer(argv, { readyAt: READY, endedBy: 'QUIT' }, signal)).ready;
+    const program = join(programs.directory, 'postgres');
+    const argv = [program, '-D', data, ...options];
+    const sandbox = isolated ? await serverSandbox(program, data, sockets) : [];
+    await undo.use(launchServer(argv, { readyAt: READY, endedBy: 'QUIT', sandbox }, signal)).ready;
     const superuser = { user: SUPERUSER, password: randomPassword() };
     const urlOf: TemporaryServer['urlOf'] = (database, login = superuser) => {
       const [name, password, path, host] = [login.user, login.password, database, sockets].map(encodeURIComponent);
