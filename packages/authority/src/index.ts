@@ -65,6 +65,7 @@ export type * from './ports/revocation-port.ts';
 export type * from './ports/route-port.ts';
 export type * from './ports/share-port.ts';
 export type * from './ports/site-port.ts';
+export type { SleepOrder, SleepPort } from './ports/sleep-port.ts';
 export type * from './ports/trust-port.ts';
 export type * from './ports/workload-port.ts';
 export type { BatchEntry, BatchRecord } from './records/batch.ts';

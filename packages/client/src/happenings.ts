@@ -201,6 +201,7 @@ const CAUSES: Body = {
   'process-ended': 'one of its further processes ended',
   'node-lost': 'its node stopped answering',
   rebooted: 'the machine rebooted',
+  woken: 'it was asleep',
   stranded: 'it served, but was not recorded as live',
 };
 

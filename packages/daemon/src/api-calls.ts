@@ -1,4 +1,4 @@
-import { type EngineApi, whySourceRevoked } from '@idunn/authority';
+import { whySourceRevoked } from '@idunn/authority';
 import {
   API_VERSION,
   type DoctorCheck,
@@ -61,6 +61,7 @@ import { proxyChecks, trafficChecks } from './routes/checks.ts';
 import { routeParts } from './routes/compose.ts';
 import { requestCounts } from './routes/request-counts.ts';
 import { secretParts } from './secrets.ts';
+import type { DaemonSleep } from './sleep/compose.ts';
 import { stopChanger } from './stops.ts';
 import type { Telemetry } from './telemetry/compose.ts';
 import { driverChecks } from './trials.ts';
@@ -76,11 +77,12 @@ import { createVerifier } from './verify/verify.ts';
 export function apiParts(
   context: DaemonContext,
   drivers: Drivers,
-  engine: EngineApi,
+  sleep: DaemonSleep,
   certificates: CertificateService,
   telemetry: Telemetry,
   isObserverCurrent: () => boolean,
-): Omit<ApiParts, 'backups' | 'ending' | 'sleep' | 'usage'> {
+): Omit<ApiParts, 'backups' | 'ending' | 'usage'> {
+  const engine = sleep.waking();
   const { machine, fleet, store, keyring, directories } = context;
   const startedAt = new Date(machine.clock.wallMs()).toISOString();
   const { version, build } = ownInstallation();
@@ -120,6 +122,7 @@ export function apiParts(
   const releases = releaseParts(context, drivers, engine.releases);
   return {
     engine,
+    sleep,
     clock: machine.clock,
     timers: machine.timers,
     batchSettings: () => fleet.last.fleet.daemon,
@@ -239,6 +242,7 @@ export function apiParts(
       ids: machine.ids,
       hosts: drivers.hosts,
       engine,
+      keepAwake: (target) => sleep.keepAwake(target),
       admitted: (target) => admittedDossier(store, target),
       whyNot: async (plan) => whyMachineRefuses(context, plan, 'exec') ?? engine.whyStateGone(plan.target, plan.state),
       permit: (build) => engine.releases.permit(build),

@@ -11,6 +11,7 @@ import {
   makeStopDirectory,
   type PolicyPort,
   type RemovalPort,
+  type SleepPort,
   standingStops,
   targetOf,
 } from '@idunn/authority';
@@ -49,6 +50,7 @@ import { endingParts } from './removal/compose.ts';
 import { createRemoval } from './removal/port.ts';
 import { releaseIfDown } from './removal/release-state.ts';
 import { revocationFiles } from './revocations.ts';
+import { composeSleep } from './sleep/compose.ts';
 import { listenForRole } from './sockets.ts';
 import { composeTelemetry } from './telemetry/compose.ts';
 import { TenantSockets } from './tenants/sockets.ts';
@@ -95,12 +97,14 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     },
   }));
   const policies = new Policies(context);
-  const engine = await engineOver(
+  const freeze = await stops(context, () => bindings.missing);
+  const sleep = composeSleep(context, drivers, freeze, () => engine);
+  const engine: EngineApi = await engineOver(
     context,
     drivers,
     rehearsed,
     (activation) => self.hold(activation),
-    () => bindings.missing,
+    { freeze, sleep: sleep.port },
     region.home,
     policies,
     () => notify.hasListeners(),
@@ -110,7 +114,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const certificates = composeCertificates(context, drivers, engine);
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
-  const sampler = composeSampler(context, drivers, engine, (target) => watching.isActing(target));
+  const sampler = composeSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
   const telemetry = composeTelemetry(context, {
     ...drivers,
     sampler,
@@ -132,7 +136,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   });
   const tried = triedCommits(context.store, engine);
   const notify: Notify = await composeNotify(context, drivers, engine, tried);
-  const backups = composeBackups(context, drivers, engine);
+  const backups = composeBackups(context, drivers, engine, sleep);
   const bindings: BindingWatch = new BindingWatch(context, engine);
   const ending = endingParts({ context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>
@@ -149,7 +153,11 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') backups.discard(event.target, event.transaction);
-    if (event.event === 'outcome') void drivers.routeSettings.follow(targetOf(event.target));
+    // A preview's route needs its settings before its first answer.
+    const isPreview =
+      event.event === 'queued' && context.fleet.last.fleet.bindings.get(event.target)?.binding.preview_of;
+    if (event.event === 'outcome' || isPreview) void drivers.routeSettings.follow(targetOf(event.target));
+    if (event.event === 'outcome') sleep.look();
     bindings.hear(event);
     certificates.hear(event);
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
@@ -159,18 +167,19 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     drivers.deploymentLogs.hear(event);
     notify.hear(event);
     events.append(event);
-    telemetry.hear(event);
+    // A wake is no restart to alert on.
+    if (event.event !== 'outcome' || event.outcome !== 'restored' || !sleep.isAsleep(event.target))
+      telemetry.hear(event);
     keeper.hear(event);
     // The observer has just come up. Connect now, because all other targets wait for that link.
     if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
     if (event.event !== 'progress') context.log.info({ event }, event.event);
   });
   const parts = {
-    ...apiParts(context, drivers, engine, certificates, telemetry, () => keeper.isCurrent()),
+    ...apiParts(context, drivers, sleep, certificates, telemetry, () => keeper.isCurrent()),
     backups: backups.parts,
     offsite: backups.offsite,
     usage: sampler,
-    sleep: { isAsleep: () => false, keepAwake: async () => ok(new DisposableStack()) },
     deploymentLogs: drivers.deploymentLogs,
     writes: (target: string, activation?: string) =>
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
@@ -213,6 +222,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await drivers.hosts.local.resumeTraffic();
       await backups.trials.load();
       await engine.start();
+      sleep.start();
       sampler.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
       context.log.info({ part: 'engine', tookMs }, 'took up what runs');
@@ -244,6 +254,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     async stop() {
       keeper.stop();
       forge.stop();
+      await sleep.stop();
       await notify.stop();
       self.stop();
       const backupsEnded = Promise.all([
@@ -310,7 +321,7 @@ async function engineOver(
   drivers: Drivers,
   rehearsed: Rehearsed,
   holdObserver: (activation: string) => void,
-  unbound: () => Iterable<string>,
+  pauses: { readonly freeze: FreezePort; readonly sleep: SleepPort },
   home: HomePort,
   policies: PolicyPort,
   notifies: () => boolean,
@@ -347,7 +358,7 @@ async function engineOver(
           void drivers.hosts.local.release.freeCaches();
         return full;
       },
-      freeze: await stops(context, unbound),
+      ...pauses,
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,

@@ -65,7 +65,7 @@ export interface LocalHost extends Host {
   readonly fileServer: Pick<FileServer, 'link'>;
   /** `close` cancels the orders that are under way. */
   readonly certificates: TrafficDrivers['certificates'];
-  readonly routeSettings: RouteSettingsPort & Pick<TrafficDrivers['settings'], 'stored'>;
+  readonly routeSettings: RouteSettingsPort & Pick<TrafficDrivers['settings'], 'stored' | 'targets'>;
   /** The route of a static release that is served here, whether or not a record names it. */
   readonly routeOfSite: (target: string) => RouteContract | null;
   /** Starts the router and the file server again if this machine has used them, as after a reboot. */

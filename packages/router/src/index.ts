@@ -1,6 +1,7 @@
 export { type AccessRecord, accessDirectory, accessFiles, parseAccessLine } from './access/format.ts';
 export { type Answers, type Ask, type Hello, type Notice, type Operation, PROTOCOL } from './control/protocol.ts';
 export { OBSERVE_HEADER } from './http/fields.ts';
+export { WAKE_MS } from './limits.ts';
 export { loginDigest, loginHash } from './model/password.ts';
 export { addressText, nameToAsk, placesOf, type RouteAddress, reachable } from './model/place.ts';
 export {
@@ -8,6 +9,7 @@ export {
   readRouteSettings,
   routeSettingsDirectory,
   routeSettingsFile,
+  type Sleep,
   targetsWithRouteSettings,
 } from './model/route-settings.ts';
 export { membersSchema } from './model/schema.ts';

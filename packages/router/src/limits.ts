@@ -130,3 +130,6 @@ export const LIMITS = {
 
   logLinesPerSecond: 50,
 } as const;
+
+/** How long a request waits for a service that sleeps. A wake that takes longer has failed. */
+export const WAKE_MS = 120_000;

@@ -323,6 +323,11 @@ export class Router {
     await this.membership.region?.review();
   }
 
+  reloadSettings(target: string | null): void {
+    this.settings.reload(target);
+    for (const route of this.#routes.values()) route.settingsChanged();
+  }
+
   takeObservation(nonce: string): MemberResponse | null {
     return this.#observations.take(nonce);
   }
@@ -342,7 +347,8 @@ export class Router {
   busy(): string | null {
     if (this.#leaving.size > 0) return 'a removed route is draining';
     for (const route of this.#all) {
-      if (route.holding || route.awaitsHome) return `route ${route.name} holds its requests`;
+      const awaitsWake = route.sleep !== null && route.line.length > 0;
+      if (route.holding || route.awaitsHome || awaitsWake) return `route ${route.name} holds its requests`;
       if (!route.atRest) return `route ${route.name} is draining`;
       const states = route.served === null ? [] : this.#places.certificates.states(route.served.contract);
       const broken = states.find(({ problem }) => problem !== null);
@@ -407,6 +413,7 @@ export class Router {
       settings: this.settings,
       drained,
       faults,
+      wanted: () => this.#emit({ kind: 'wanted' }),
     });
   }
 

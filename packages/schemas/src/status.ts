@@ -51,6 +51,7 @@ const transaction = z.object({
 export const targetHealth = z.enum([
   'never-run',
   'down',
+  'asleep',
   'deploying',
   'waiting',
   'healthy',

@@ -31,6 +31,12 @@ export class Subscriptions {
     const { ports, reader } = core;
     this.followMachine(ports.on(reader.options.machine));
     ports.home?.subscribe((target) => to.actors.get(target)?.dropReadings());
+    ports.sleep?.subscribe((target) => {
+      for (const actor of to.replicas.actorsOf(target)) {
+        actor.restarts.forgetLease();
+        actor.wake();
+      }
+    });
   }
 
   follow(target: string): void {

@@ -42,6 +42,8 @@ export interface ServingReplica {
   readonly activation: string;
   /** By its newest presence. `null` while it is being replaced, or cannot be heard (I10). */
   readonly isWell: boolean | null;
+  /** Set once its process was seen gone. `stalled`: no successor is expected soon. */
+  readonly gone?: 'gone' | 'stalled';
   /** How each of its companions last ended. */
   readonly ends: readonly Pick<CompanionEnd, 'name' | 'run' | 'how' | 'streak'>[];
 }

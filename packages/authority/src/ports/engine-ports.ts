@@ -18,6 +18,7 @@ import type { RestorePort } from './restore-port.ts';
 import type { RevocationPort } from './revocation-port.ts';
 import type { RoutePort } from './route-port.ts';
 import type { SitePort } from './site-port.ts';
+import type { SleepPort } from './sleep-port.ts';
 import type { TrustPort } from './trust-port.ts';
 import type { WorkloadPort } from './workload-port.ts';
 
@@ -81,6 +82,8 @@ export interface FleetPorts {
   readonly policies?: PolicyPort | undefined;
   /** If omitted, a policy's `[trust]` is ignored. */
   readonly trust?: TrustPort | undefined;
+  /** If omitted, no target sleeps. */
+  readonly sleep?: SleepPort | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
@@ -113,6 +116,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     home,
     probe,
     fullDisk: ports.fullDisk,
+    sleep: ports.sleep,
     policies,
     trust,
     revocations,

@@ -66,6 +66,8 @@ export type RouteEvent =
   | { readonly kind: 'certificates' }
   /** The proxy's own faults on a route have started repeating, or have stopped. */
   | { readonly kind: 'faults' }
+  /** A request waits for a service that sleeps. */
+  | { readonly kind: 'wanted' }
   /** The link to the proxy changed. After `up`, the served routes must be read again. */
   | { readonly kind: 'link'; readonly state: 'up' | 'down' };
 

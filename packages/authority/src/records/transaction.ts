@@ -170,7 +170,7 @@ export const transactionSchema = z.strictObject({
      */
     z.strictObject({
       kind: z.literal('continuity'),
-      cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended', 'node-lost']),
+      cause: z.enum(['died', 'failed', 'rebooted', 'stranded', 'process-ended', 'node-lost', 'woken']),
     }),
   ]),
   /** An operator's request to end the transaction. It is durable before anything is undone. */

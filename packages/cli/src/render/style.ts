@@ -102,6 +102,8 @@ export function healthMark(health: TargetHealth, style: Style, hasNoCheck = fals
       return style.bold(`${style.unicode ? '→' : '>'} deploying`);
     case 'down':
       return '- down';
+    case 'asleep':
+      return style.dim('z asleep');
     case 'never-run':
       return style.dim(`${signs.never} never run`);
   }

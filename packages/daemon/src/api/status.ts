@@ -66,7 +66,9 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
     .toSorted((a, b) => a.target.localeCompare(b.target))
     .map((view) => {
       const adoption = adoptions?.get(view.target);
-      const dependencies = needs?.get(view.target);
+      const asleep = view.admitted !== null && parts.sleep.isAsleep(view.target);
+      // The providers of a service that sleeps may sleep too.
+      const dependencies = asleep ? undefined : needs?.get(view.target);
       const commit = (view.admitted ?? view.static ?? view.down)?.revision ?? null;
       const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
       const maintenance = parts.routes.maintenanceOf(view.target);
@@ -87,7 +89,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
         ...parts.appOf?.(view.target),
       };
       const machine = parts.machines?.of(view.target);
-      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine), ...more };
+      return { ...targetStatusOf(view, attended[view.target], runsAs[view.target], machine, asleep), ...more };
     });
 }
 

@@ -23,6 +23,7 @@ export function targetStatusOf(
   attended: TargetStatus['attended'] = [],
   runsAs?: TargetStatus['runsAs'],
   machine?: TargetStatus['machine'] | null,
+  isAsleep = false,
 ): DeepReadonly<TargetStatus> {
   const status = {
     ...view,
@@ -31,7 +32,7 @@ export function targetStatusOf(
     ...(machine && { machine }),
     ...(pods && { pods: podsOf(pods) }),
   };
-  return { ...status, health: targetHealthOf(status) };
+  return { ...status, health: targetHealthOf(status, isAsleep) };
 }
 
 function podsOf(set: NonNullable<TargetView['pods']>): NonNullable<TargetStatus['pods']> {

@@ -12,6 +12,7 @@ import { composeOffsite } from '../offsite/compose.ts';
 import { localBackup } from '../offsite/local.ts';
 import { fileKeyPath, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
+import type { DaemonSleep } from '../sleep/compose.ts';
 import { BackupKeeper } from './manager.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
@@ -24,6 +25,7 @@ export function composeBackups(
   context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
+  { whileAwake }: Pick<DaemonSleep, 'whileAwake'>,
 ): {
   readonly parts: BackupParts;
   readonly scheduler: BackupScheduler;
@@ -35,6 +37,7 @@ export function composeBackups(
 } {
   const { fleet, machine } = context;
   const keeper = new BackupKeeper(context, drivers, engine);
+  const take: BackupKeeper['take'] = (order, ...rest) => whileAwake(order.target, () => keeper.take(order, ...rest));
   const look = (): void => scheduler.look();
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
   const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
@@ -70,7 +73,7 @@ export function composeBackups(
       isSilent: (machine) => keeper.isSilent(machine),
       servedPlan: (target) => keeper.servedPlan(target),
       scheduled: (target, settings) => keeper.scheduled(target, settings),
-      take: (...order) => keeper.take(...order),
+      take,
       prune: (target, settings, newest) => prune(target, newest, settings),
     },
     settled: () => uploader.look(),
@@ -92,7 +95,7 @@ export function composeBackups(
       // If the binding is invalid, its backup directory is unknown.
       const bound = to === undefined ? await fleet.readFor(target) : ok(null);
       if (!bound.ok) return bound;
-      const taken = await keeper.take({ target, kind: 'manual', by, to }, signal);
+      const taken = await take({ target, kind: 'manual', by, to }, signal);
       uploader.taken();
       uploader.look();
       return answered(taken);

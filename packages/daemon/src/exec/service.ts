@@ -32,6 +32,7 @@ export interface ExecDeps {
   };
   readonly engine: Pick<EngineApi, 'target'>;
   readonly admitted: (target: string) => Promise<Dossier | null>;
+  readonly keepAwake?: (target: string) => Promise<Outcome<Disposable>>;
   readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
   /** If omitted, no build is revoked. */
   readonly permit?: EngineApi['releases']['permit'];
@@ -106,10 +107,15 @@ export function createExecService(deps: ExecDeps): ExecService {
   return {
     async start(request, by) {
       if (running >= EXEC_LIMIT) return refused(refusal('exec-busy', `${EXEC_LIMIT} commands run already.`));
-      const leave = (): void => void (running -= 1);
+      const held = new DisposableStack();
+      held.defer(() => void (running -= 1));
+      const leave = (): void => held.dispose();
       running += 1;
       let started: Outcome<ExecSession> | null = null;
       try {
+        const awake = await deps.keepAwake?.(request.target);
+        if (awake?.ok === false) return awake;
+        held.use(awake?.value);
         started = await begin(request, by).catch(asRefused);
         return started;
       } finally {

@@ -33,7 +33,12 @@ export function composePolling(
       const reading = await fleet.readFor(target);
       return reading.ok ? ok(reading.value.fleet.bindings.get(target)?.binding ?? null) : reading;
     },
-    poll: (binding, signal) => pollOnce(deps, binding, signal),
+    async poll(binding, signal) {
+      const wasAsleep = api().sleep.isAsleep(binding.target);
+      const polled = await pollOnce(deps, binding, signal);
+      // The wake has changed the record that the command expected. By the next poll the service may sleep again.
+      return wasAsleep && polled.ok && polled.value === 'busy' ? pollOnce(deps, binding, signal) : polled;
+    },
     log: (target, text) => log.warn({ part: 'polling', target }, text),
   });
 }

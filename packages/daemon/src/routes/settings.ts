@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { askedEntry, lastServed, type Requester } from '@idunn/authority';
 import type { RouteMaintenance } from '@idunn/client';
+import type { Sleep } from '@idunn/drivers';
 import type { WantedRouteSettings } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refused, StoreFault } from '@idunn/kernel';
 import { compileRoute, createLanes, errorPagesIn, type RouteContract } from '@idunn/release';
@@ -17,8 +18,8 @@ const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /**
  * Decides each target's maintenance, error pages and access log, and gives them to its machine. The settings file on
- * the daemon's machine is the only record of maintenance, also for a target elsewhere. The rest follows the release
- * and the binding.
+ * the daemon's machine is the only record of sleep, and of maintenance also for a target elsewhere. The rest follows
+ * the release and the binding.
  */
 export class RouteSettingsKeeper {
   readonly #context: DaemonContext;
@@ -26,10 +27,13 @@ export class RouteSettingsKeeper {
   readonly #inTurn = createLanes();
   /** Targets whose machine did not take their settings. */
   readonly #missed = new Set<string>();
+  readonly #sleeping = new Map<string, Sleep>();
+  readonly sleeping: ReadonlyMap<string, Sleep> = this.#sleeping;
 
   constructor(context: DaemonContext, hosts: Hosts) {
     this.#context = context;
     this.#hosts = hosts;
+    for (const target of hosts.local.routeSettings.targets()) this.#noteSleep(target);
   }
 
   maintenanceOf(target: string): Maintenance {
@@ -61,6 +65,23 @@ export class RouteSettingsKeeper {
     });
   }
 
+  /** Throws unless it is stored. A router that does not answer reads it when it is back. */
+  setSleep(target: string, sleep: Sleep | undefined): Promise<void> {
+    return this.#inTurn(target, async () => {
+      // The target may have been removed meanwhile.
+      if (sleep === undefined && !this.#sleeping.has(target)) return;
+      const applied = await this.#apply(target, this.maintenanceOf(target), sleep ?? null);
+      this.#noteSleep(target);
+      if (!applied.ok && applied.refusal.code === 'route-settings-not-written') throw new Error(applied.refusal.reason);
+    });
+  }
+
+  #noteSleep(target: string): void {
+    const sleep = this.#stored(target)?.sleep;
+    if (sleep === undefined) this.#sleeping.delete(target);
+    else this.#sleeping.set(target, sleep);
+  }
+
   /** Updates the route's settings from the serving release and the binding. Never throws. */
   follow(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
@@ -84,6 +105,7 @@ export class RouteSettingsKeeper {
     return this.#inTurn(target, async () => {
       this.#missed.delete(target);
       const applied = await this.#hosts.local.routeSettings.apply(target, {});
+      this.#noteSleep(target);
       if (!applied.ok) throw new Error(applied.refusal.reason);
     });
   }
@@ -101,14 +123,23 @@ export class RouteSettingsKeeper {
     return { route: bound ? compileRoute(bound, undefined) : null, machine: bound?.binding.node ?? machine.name };
   }
 
-  async #apply(target: string, maintenance: Maintenance): Promise<Outcome<'applied'>> {
+  async #apply(
+    target: string,
+    maintenance: Maintenance,
+    sleep = this.#stored(target)?.sleep ?? null,
+  ): Promise<Outcome<'applied'>> {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
     // A typing mistake in the binding must not turn the log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
+    const isPreview = bound ? bound.preview_of !== undefined : this.#stored(target)?.noindex;
+    // A preview that was removed leaves no file.
+    const noindex = isPreview && (await readRecord(this.#context.store, 'target', target)) !== null;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const wanted = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),
+      ...(noindex && { noindex }),
+      ...(sleep && { sleep }),
       ...(!isLogged && { accessLog: false as const }),
     };
     this.#missed.delete(target);

@@ -2,18 +2,23 @@ import { type EngineApi, isStoppedByRestore } from '@idunn/authority';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { readRecord, readServicePlan } from '../records.ts';
+import type { SleepParts } from '../sleep/parts.ts';
 import { Sampler } from './sampler.ts';
 
 export function composeSampler(
   { machine, store, fleet, log }: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
+  { isAsleep }: Pick<SleepParts, 'isAsleep'>,
   isWatchActing: (target: string) => boolean,
 ): Sampler {
   const sampler = new Sampler({
     ...machine,
     // The observer is no service, and has an incident of its own.
-    engine: { ...engine, serving: () => engine.serving().filter(({ target }) => target !== OBSERVER_TARGET) },
+    engine: {
+      ...engine,
+      serving: () => engine.serving().filter(({ target }) => target !== OBSERVER_TARGET && !isAsleep(target)),
+    },
     upkeepOn: (name) => drivers.hosts.on(name).upkeep,
     stateOf: async (plan) => (await readServicePlan(store, plan))?.state ?? null,
     bound: () => [...fleet.last.fleet.bindings.keys()],

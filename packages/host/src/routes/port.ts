@@ -31,7 +31,7 @@ export interface ErrorPageFile {
 }
 
 /** What holds for a target's route whichever build serves. */
-export interface WantedRouteSettings extends Pick<RouteSettings, 'maintenance' | 'accessLog'> {
+export interface WantedRouteSettings extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'sleep'> {
   readonly pages?: readonly ErrorPageFile[];
 }
 

@@ -32,6 +32,10 @@ export class RouteSettingsFiles implements RouteSettingsPort {
     });
   }
 
+  targets(): Iterable<string> {
+    return this.#stored.keys();
+  }
+
   stored(target: string): RouteSettings | undefined {
     return this.#stored.get(target);
   }

@@ -29,6 +29,10 @@ export const settingsErrors = entries({
     reason: 'The service is down for maintenance; the request was not sent.',
     remedy: 'Send the request again later.',
   }),
+  'wake-failed': userRetryable({
+    reason: 'The service was asleep, and did not start again.',
+    remedy: 'Try again later. Its operator sees the cause with idunn status and idunn logs.',
+  }),
   'route-feature-unsupported': userFinal({
     reason: 'Maintenance, passwords and the access log need an HTTP route that Idunn’s own router carries.',
     remedy: 'Use the means of the proxy that carries the route. idunn down stops any service.',

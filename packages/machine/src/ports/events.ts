@@ -16,6 +16,7 @@ const routeEvent = z.discriminatedUnion('kind', [
   object({ kind: z.literal('durable'), route: text, generation: count }),
   object({ kind: z.literal('certificates') }),
   object({ kind: z.literal('faults') }),
+  object({ kind: z.literal('wanted') }),
   object({ kind: z.literal('link'), state: z.enum(['up', 'down']) }),
 ]);
 

@@ -8,6 +8,7 @@ export const FEATURES = {
   replicas: 'replicas',
   static: 'static sites',
   maintenance: 'maintenance mode',
+  sleep: 'sleep',
   password: 'a password for visitors',
   'name-redirects': 'redirects between domains',
   'error-pages': 'error pages',

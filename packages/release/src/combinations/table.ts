@@ -11,6 +11,7 @@ const NO_PREVIEWS = 'Take [previews] out of the binding, or run the service on t
 const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const OWN_DATABASE = 'To manage the database yourself, write own_database = true in place of mysql in [state].';
+const STAY_AWAKE = 'Take route.sleep_after out of the binding.';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
@@ -43,6 +44,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,
     previews: NO_PREVIEWS,
+    sleep: STAY_AWAKE,
     'open-backup': 'Unpack the backup there with tar, or restore it into another service.',
     tenant: OWN_MACHINE,
     steward: OWN_MACHINE,
@@ -69,6 +71,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     firewall: 'Take route.firewall out of the binding.',
     'access-log': 'Use the access log of the cluster’s ingress.',
     maintenance: 'Serve a maintenance page from the cluster’s ingress.',
+    sleep: STAY_AWAKE,
     'error-pages': 'Take service.error_pages out of the recipe.',
     'proxy-protocol': INGRESS,
     'body-limit': INGRESS,
@@ -93,6 +96,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     replicas: NO_REGION,
     static: 'Bind the site on each machine, without [region].',
     maintenance: NO_REGION,
+    sleep: STAY_AWAKE,
     postgres: NO_REGION,
     mysql: NO_REGION,
     dependencies: NO_REGION,
@@ -108,6 +112,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     rollout: ROUTER,
     replicas: ROUTER,
     maintenance: ROUTER,
+    sleep: ROUTER,
     password: ROUTER,
     'name-redirects': ROUTER,
     'error-pages': OWN_PAGES,
@@ -123,6 +128,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     rollout: ROUTER,
     replicas: ROUTER,
     maintenance: ROUTER,
+    sleep: ROUTER,
     password: ROUTER,
     'name-redirects': ROUTER,
     'error-pages': OWN_PAGES,

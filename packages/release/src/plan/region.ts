@@ -25,6 +25,10 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
     const message = 'region: previews run on one machine, and the service could move away from them';
     return cellFaults(refusedCell('previews', ['region']), document, ['previews'], 'service-immovable', message);
   }
+  if (binding.route?.sleep_after !== undefined) {
+    const message = 'region: the other machines cannot wake a service that sleeps';
+    return cellFaults(refusedCell('sleep', ['region']), document, ['region'], 'service-immovable', message);
+  }
   if (fleet.region !== undefined) return [];
   return [faultAt(document, ['region'], 'region-not-joined', 'region: this machine is in no region')];
 }

@@ -21,6 +21,7 @@ const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
   region: 'region',
   'route.tls.acme': 'acme',
   'route.password': 'password',
+  'route.sleep_after': 'sleep',
   'route.name_redirects': 'name-redirects',
   'route.proxy_protocol': 'proxy-protocol',
   'route.limits.body_bytes': 'body-limit',
@@ -50,6 +51,7 @@ export function checkProxy(
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
     'route.password': proxy !== null && said('route.password') && 'only the built-in router asks for it',
     'route.name_redirects': proxy !== null && said('route.name_redirects') && 'only the built-in router has them',
+    'route.sleep_after': proxy !== null && said('route.sleep_after') && 'only the built-in router wakes a service',
     'route.internal': !canServeInternal(route) && said('route.internal') && 'only the built-in router has it',
     ...proxy?.unmet(route, said),
   };

@@ -73,6 +73,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   replicas: { binding: { replicas: 2 } },
   static: site(),
   maintenance: null,
+  sleep: routed({ sleep_after: '15m' }),
   'error-pages': { ...routed(), recipe: { service: { routed: true, error_pages: 'public' } } },
   'access-log': null,
   h2c: { recipe: { service: { protocol: 'h2c' } } },

@@ -47,7 +47,7 @@ const handlers: Handlers = {
     return ok('reloaded');
   },
   'reload-settings': ({ router }, ask) => {
-    router.settings.reload(ask.target);
+    router.reloadSettings(ask.target);
     return ok('reloaded');
   },
   metrics: ({ router }) => ok(router.metrics()),

@@ -11,6 +11,16 @@ const schema = z.object({
   /** The service's own pages, as their bytes. */
   pages: z.object({ 502: page, 503: page, 504: page, maintenance: page }).exactOptional(),
   accessLog: z.literal(false).exactOptional(),
+  /** Every answer asks search engines not to index it. */
+  noindex: z.literal(true).exactOptional(),
+  /** While the route has no other members than `activations`, requests wait. After a `failed` wake they get 503. */
+  sleep: z
+    .object({
+      phase: z.enum(['drowsy', 'asleep', 'waking', 'failed']),
+      activations: z.array(z.string()),
+      since: z.string(),
+    })
+    .exactOptional(),
   /** Forwarding headers pass as they came, from any peer. */
   transparent: z.literal(true).exactOptional(),
 });
@@ -20,6 +30,7 @@ const schema = z.object({
  * any, and the router reads it. They are not part of a snapshot, so a change needs no switch.
  */
 export type RouteSettings = z.infer<typeof schema>;
+export type Sleep = NonNullable<RouteSettings['sleep']>;
 export type PageName = 502 | 503 | 504 | 'maintenance';
 
 export const routeSettingsDirectory = (stateFile: string): string => join(dirname(stateFile), 'route-settings');

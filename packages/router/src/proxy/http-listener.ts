@@ -112,7 +112,8 @@ export class HttpListener {
     if (paths === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
     if (paths === undefined) return refuse(client, 'request-misdirected');
     if (this.#kind === 'redirect') {
-      return redirect(client, head, (paths.routeOf(head.target) ?? paths.main).contract?.listen.port ?? 443);
+      const route = paths.routeOf(head.target) ?? paths.main;
+      return redirect(client, head, route.contract?.listen.port ?? 443, route.noindex);
     }
     // A connection that was opened for one route's name must not carry requests for another route (RFC 9110, 7.4).
     const reachable = tlsName === null ? paths : this.#names.pathsOf(tlsName);

@@ -25,6 +25,7 @@ const STATUS = {
   'backend-answer-lost': 502,
   'route-without-member': 503,
   'route-in-maintenance': 503,
+  'wake-failed': 503,
   'route-connections-exhausted': 503,
   'request-hold-expired': 503,
   'request-hold-full': 503,
@@ -37,6 +38,8 @@ const STATUS = {
 } as const satisfies Partial<Record<Code, number>>;
 
 const PAGE_LINES = 'Content-Type: text/html; charset=utf-8\r\nCache-Control: no-store\r\n';
+
+export const NOINDEX_LINE = 'X-Robots-Tag: noindex, nofollow\r\n';
 
 export type RefusalCode = keyof typeof STATUS;
 
@@ -81,9 +84,10 @@ export function callEnd(code: RefusalCode): string {
 }
 
 /** Redirects to the same host and path under https, keeping the method (RFC 9110, 15.4.9). */
-export function redirect(client: ClientSide, { host, target }: RequestHead, port: number): void {
+export function redirect(client: ClientSide, { host, target }: RequestHead, port: number, noindex = false): void {
   const authority = `${host.replace(/:\d*$/, '')}${port === 443 ? '' : `:${port}`}`;
-  answer(client, 308, `Location: https://${authority}${target === '*' ? '' : target}\r\n`, NO_BYTES);
+  const location = `Location: https://${authority}${target === '*' ? '' : target}\r\n`;
+  answer(client, 308, noindex ? `${location}${NOINDEX_LINE}` : location, NO_BYTES);
 }
 
 /** Redirects to the same scheme, port and path under another name. Browsers forget it, because it may be reversed. */

@@ -30,6 +30,10 @@ export interface RouteMetrics {
   readonly answers?: AnswerCounts;
   readonly held: number;
   readonly heldNow: number;
+  /** The visitors' requests and streams that went to a member. Absent from a router that does not know sleep. */
+  readonly sent?: number;
+  /** Set while the router sends the members nothing, because they sleep. */
+  readonly sleeps?: true;
   readonly keptBytes: number;
   readonly members: readonly { readonly incarnation: string; readonly open: number }[];
   readonly leaving: readonly { readonly incarnation: string; readonly open: number }[];

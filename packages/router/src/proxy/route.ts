@@ -3,9 +3,10 @@ import type { HoldOptions, RouteMember } from '@idunn/authority';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RouteContract, RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
-import { LIMITS } from '../limits.ts';
+import { LIMITS, WAKE_MS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
 import { nameOf } from '../model/place.ts';
+import type { Sleep } from '../model/route-settings.ts';
 import {
   identified,
   type MemberProcess,
@@ -48,6 +49,8 @@ export interface RouteSurroundings {
   readonly drained: (route: string, member: RouteMember) => void;
   /** Called when internal faults on a route begin to repeat, and when they stop. */
   readonly faults: () => void;
+  /** Called when the first request waits for a service that sleeps. */
+  readonly wanted?: () => void;
 }
 
 /** One live route: its members, the former members that are still draining, and the requests that wait for a switch. */
@@ -87,6 +90,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #endHold: (() => void) | null = null;
   /** How many requests may wait in the latest hold, if that exceeds the contract's limit. */
   #room = 0;
+  /** Set while every member sleeps. */
+  sleep: Sleep['phase'] | null = null;
+  /** Replicas wake one by one, and the others get no request meanwhile. */
+  #sleepers: readonly string[] | undefined;
+  /** The visitors' requests and streams that went to a member. */
+  #sent = 0;
+  readonly wanted: (() => void) | undefined;
 
   constructor(name: string, target: string, surroundings: RouteSurroundings) {
     this.name = name;
@@ -101,6 +111,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#longHold = new LongHold(surroundings.timers, () => this.line.letGo('expired'));
     this.#drained = surroundings.drained;
     this.#settings = surroundings.settings;
+    this.wanted = surroundings.wanted;
   }
 
   get record(): RouteRecord {
@@ -167,6 +178,24 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#settings?.of(this.target).isTransparent === true;
   }
 
+  get noindex(): boolean {
+    return this.#settings?.of(this.target).noindex === true;
+  }
+
+  /** Call it after the settings were read again. */
+  settingsChanged(): void {
+    const before = this.sleep;
+    this.#readSleep();
+    if (before !== null && before !== this.sleep) this.line.letGo('released');
+  }
+
+  #readSleep(): void {
+    const { phase = null, activations } = this.#settings?.of(this.target).sleep ?? {};
+    const sleeps = ({ identity }: Member): boolean => activations?.includes(identity.activation) === true;
+    this.#sleepers = activations;
+    this.sleep = this.#members.length > 0 && this.#members.every(sleeps) ? phase : null;
+  }
+
   #applyContract(): void {
     const own = this.#served?.contract;
     const contract = (this.#home === 'here' ? own : undefined) ?? this.#edge?.contract ?? own ?? null;
@@ -199,7 +228,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get vacant(): boolean {
-    if (this.awaitsHome) return true;
+    if (this.sleep !== null || this.awaitsHome) return true;
     return this.#home === 'here' && this.#members.length > 0 && this.#members.every(({ absence }) => absence !== null);
   }
 
@@ -241,7 +270,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get holdMs(): number {
-    return Math.max(this.contract?.holdMs ?? 0, this.#longHold.waitMs, moveHoldMs(this.#edge));
+    const longMs = Math.max(this.#longHold.waitMs, this.sleep === null ? 0 : WAKE_MS);
+    return Math.max(this.contract?.holdMs ?? 0, longMs, moveHoldMs(this.#edge));
   }
 
   get holdRequests(): number {
@@ -324,6 +354,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#served = snapshot;
     this.#members = this.#membersOf(snapshot);
     this.share.switched(this.#members);
+    this.#readSleep();
     this.#applyContract();
     this.#stopHolding();
     this.#longHold.end();
@@ -380,7 +411,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
     if (this.#home !== 'here') return onwardTo(this.#home, passes);
-    const members = preferred(this.#members, this.#shunned);
+    if (from !== null) this.#sent++;
+    const members = preferred(this.#members, this.#sleepers ?? this.#shunned);
     if (members.length > 1) {
       const by = this.contract?.sticky;
       const own = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
@@ -460,6 +492,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       ...(this.counts.answers && { answers: this.counts.answers }),
       faulted: this.faults.total,
       heldNow: this.line.length,
+      sent: this.#sent,
+      ...(this.sleep !== null && { sleeps: true }),
       keptBytes: this.budget.used,
       members: this.#members.map(openOf),
       leaving: this.leaving.all.map(openOf),

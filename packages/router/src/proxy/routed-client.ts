@@ -4,6 +4,7 @@ import type { AnswerHead } from '../http/answer-head.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import type { PageName } from '../model/route-settings.ts';
 import { clientAddress } from './client-key.ts';
+import { NOINDEX_LINE } from './own-answer.ts';
 import type { ClientEvents, ClientSide, Detached } from './sides.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
 
@@ -27,6 +28,7 @@ export interface ClientRoute {
 export interface ClientSettings {
   readonly pages: ReadonlyMap<PageName, Buffer>;
   readonly accessLog: AccessLog | null;
+  readonly noindex?: true | undefined;
 }
 
 /** Sits between a client and its exchange. It writes the access log entry, and supplies the route's custom pages. */
@@ -84,7 +86,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   answer(head: AnswerHead, rest?: 'unwanted'): void {
     this.#status = head.status;
-    this.#client.answer(head, rest);
+    this.#client.answer(this.#marked(head), rest);
   }
 
   write(piece: Buffer, trailers: string | null): boolean {
@@ -103,7 +105,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
     if (this.#client.upgrade === undefined) throw new Error('a client that cannot upgrade has offered to');
     this.#status = head.status;
     this.#end();
-    return this.#client.upgrade(head);
+    return this.#client.upgrade(this.#marked(head));
   }
 
   requestBody(piece: Buffer, trailers: string | null): void {
@@ -129,6 +131,10 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   faulted(error: unknown): void {
     this.#events?.faulted(error);
+  }
+
+  #marked(head: AnswerHead): AnswerHead {
+    return this.#settings.noindex ? { ...head, lines: `${head.lines}${NOINDEX_LINE}` } : head;
   }
 
   #end(): void {

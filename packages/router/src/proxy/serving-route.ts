@@ -2,6 +2,7 @@ import type { Clock, Timers } from '@idunn/kernel';
 import type { RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import type { Log } from '../log.ts';
+import type { Sleep } from '../model/route-settings.ts';
 import type { Budget } from './budget.ts';
 import type { Observations } from './observations.ts';
 import type { RefusalCode } from './own-answer.ts';
@@ -29,6 +30,8 @@ export interface ServingRoute {
   readonly unserved: boolean;
   /** Every member is absent, or the service is moving. Requests wait for the next member, as during a switch. */
   readonly vacant: boolean;
+  readonly sleep?: Sleep['phase'] | null;
+  readonly wanted?: (() => void) | undefined;
   readonly switchPending: boolean;
   /** Every member is at its connection limit, or other requests are already waiting for a free connection. */
   readonly saturated: boolean;

@@ -11,6 +11,7 @@ import type { ClientSettings } from './routed-client.ts';
 export interface LiveSettings extends ClientSettings {
   readonly inMaintenance: boolean;
   readonly isTransparent?: boolean;
+  readonly sleep?: RouteSettings['sleep'];
 }
 
 const MAINTENANCE_PAGE = Buffer.from(`<!doctype html>
@@ -65,7 +66,7 @@ export class SettingsCache {
     else this.#settings.set(target, this.#liveOf(settings));
   }
 
-  #liveOf({ maintenance, pages: own = {}, accessLog, transparent }: RouteSettings): LiveSettings {
+  #liveOf({ maintenance, pages: own = {}, accessLog, transparent, noindex, sleep }: RouteSettings): LiveSettings {
     const pages = new Map<PageName, Buffer>();
     for (const name of [502, 503, 504, 'maintenance'] as const) {
       if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
@@ -74,6 +75,8 @@ export class SettingsCache {
     return {
       inMaintenance: maintenance !== undefined,
       isTransparent: transparent === true,
+      noindex,
+      sleep,
       pages,
       accessLog: accessLog === false ? null : this.#accessLog,
     };

@@ -86,11 +86,13 @@ export class Waiter {
 
   /** Waits for the switch in progress or for a member. Otherwise, waits for a free connection. */
   queue(bytes: number, go: () => void, refuse: (code: QueueRefusal) => void): void {
-    const { holding, vacant } = this.#route;
+    const { holding, vacant, sleep, line } = this.#route;
+    if (sleep === 'failed') return refuse('wake-failed');
     const isPlaced = !holding && (this.#placement?.candidate ?? null) !== null;
     const awaits = isPlaced ? 'candidate' : holding || vacant ? 'switch' : 'connection';
     const { expired, full } = REFUSALS[holding ? 'switch' : awaits === 'switch' ? 'member' : 'connection'];
     if (this.enter({ awaits, bytes, go, expired: () => refuse(expired) }) === 'full') refuse(full);
+    else if (sleep && line.length === 1) this.#route.wanted?.();
   }
 
   /** The client has gone. */
@@ -111,7 +113,7 @@ const REFUSALS = {
   connection: { expired: 'route-connections-exhausted', full: 'route-connections-exhausted' },
 } as const;
 
-type QueueRefusal = (typeof REFUSALS)[keyof typeof REFUSALS]['expired' | 'full'];
+type QueueRefusal = (typeof REFUSALS)[keyof typeof REFUSALS]['expired' | 'full'] | 'wake-failed';
 
 export const headBytes = ({ target, lines }: RequestHead): number => target.length + lines.length;
 

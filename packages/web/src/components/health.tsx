@@ -8,6 +8,7 @@ export const HEALTH_WORDS: Readonly<Record<TargetHealth, string>> = {
   unknown: 'unknown',
   deploying: 'deploying',
   down: 'down',
+  asleep: 'asleep',
   'never-run': 'never run',
   healthy: 'healthy',
 };
@@ -22,6 +23,7 @@ const SHAPES: Readonly<Record<TargetHealth, { solid?: string; mark?: string; lin
   unknown: { solid: 'M8 0l8 8-8 8-8-8z', mark: 'M6.3 6.3a1.7 1.7 0 1 1 1.7 2.2m0 2.8v.1' },
   deploying: { line: 'm2.5 3 5 5-5 5m6-10 5 5-5 5' },
   down: { solid: 'M1.5 6h13v4h-13z' },
+  asleep: { solid: 'M6.5 1.5a6.5 6.5 0 1 0 8 8 6 6 0 0 1-8-8z' },
   'never-run': { line: CIRCLE },
 };
 

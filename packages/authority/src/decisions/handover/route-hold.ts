@@ -12,7 +12,7 @@ export const graceMs = ({ state, deadlines }: Plan): number =>
   state === null ? deadlines.stopMs : deadlines.relinquishMs;
 
 /** A rollback launches the incumbent once. A program that needs more relaunches than this is unlikely to stay up. */
-const HOPEFUL_RELAUNCHES = 2;
+export const HOPEFUL_RELAUNCHES = 2;
 
 /**
  * True if a process was serving and a successor is expected. Clients of a program that keeps crashing get their 503

@@ -19,7 +19,7 @@ import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
 import { keepCompanions } from './companions.ts';
 import { healthOf } from './health.ts';
 import { recentKill } from './out-of-memory.ts';
-import { admitStranded, type Cause, restartReplica, tooOften, withTooOften } from './restart-replica.ts';
+import { admitStranded, type Cause, restartReplica, sleepOrWake, tooOften, withTooOften } from './restart-replica.ts';
 import {
   type Concern,
   type ContinuityDecision,
@@ -58,6 +58,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   if (e.process.kind === 'unknown' && e.process.because === 'not read') return { kind: 'look', at: 'process' };
   const away = whyNotClaimed(e.target.target, e.home, e.plan);
   if (away !== null) return restAway(e, away);
+  if (e.sleep !== undefined) return decideBy(sleepOrWake(e, replica));
   switch (e.process.kind) {
     case 'unknown':
       return withTooOften(

@@ -47,6 +47,12 @@ export const restartReplica = (
   how = wasOutOfMemory(e, replica) ? KILLED_FOR_MEMORY : 'is gone',
 ): ContinuityDecision => withTooOften(e, decideBy(restart(e, replica, cause, how)));
 
+/** A wake finishes the stop that may have begun, because a program that got SIGTERM cannot serve again. */
+export function* sleepOrWake(e: ContinuityEvidence, replica: Replica): RestartSteps<ContinuityDecision> {
+  yield* stopFailed(e, replica);
+  return e.sleep === 'asleep' ? rest() : restartReplica(e, replica, 'woken', 'was asleep, and has not woken');
+}
+
 function* restart(
   e: ContinuityEvidence,
   replica: Replica,
@@ -129,10 +135,11 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
 }
 
 /**
- * Identifies the outside event that stopped a replica: a restore or a reboot. Each such event allows one uncharged
- * attempt.
+ * Identifies the outside event that stopped a replica: a restore, a reboot or sleep. Each such event allows one
+ * uncharged attempt.
  */
 function whyNotCharged(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
+  if (cause === 'woken') return replica.document.activation;
   if (cause === 'rebooted') return admissionOf(e, replica);
   return isStoppedByRestore(e.target) ? `restore at ${e.target.restoredAt?.wallMs}` : null;
 }

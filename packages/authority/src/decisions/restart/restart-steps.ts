@@ -3,6 +3,7 @@ import type { ObservedRuntime } from '@idunn/readiness';
 import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
+import type { SleepOrder } from '../../ports/sleep-port.ts';
 import type { ContinuityRecord } from '../../records/continuity.ts';
 import type { ActivationRecord } from '../../records/operation.ts';
 import type { TargetRecord } from '../../records/target.ts';
@@ -27,6 +28,7 @@ export interface ContinuityEvidence extends CommonEvidence {
   readonly outOfMemory?: { readonly activation: string; readonly at: Moment } | undefined;
   /** Since when too few pods are ready, in monotonic milliseconds. */
   readonly missingSinceMs?: number | undefined;
+  readonly sleep?: SleepOrder | undefined;
   readonly presence: ActivationEvidence['presence'];
   readonly word: ActivationEvidence['word'];
   /**

@@ -8,6 +8,7 @@ import { NOT_READ } from '../../decisions/steps/evidence.ts';
 import { capabilitiesFor } from '../../ports/capabilities.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
+import { sleepOf } from '../../ports/sleep-port.ts';
 import { type CompanionEnd, type ContinuityRecord, noContinuity } from '../../records/continuity.ts';
 import type { Replica } from '../../records/replica.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
@@ -239,6 +240,7 @@ export class RestartController {
       word: ports.observerFor(this.#host.target).read(replica.incarnation),
       ...(this.#pods && { pods: this.#pods, missingSinceMs: this.#missingSinceMs() }),
       ...(this.#outOfMemory && { outOfMemory: this.#outOfMemory }),
+      sleep: sleepOf(ports.sleep, target),
       hold: this.#hold,
       ...this.#lease,
       route: this.#route,

@@ -1,6 +1,7 @@
 import { type Plan, traitsOf } from '@idunn/release';
 import { whyNotClaimed } from '../../decisions/region/home.ts';
 import { isFurther } from '../../model/replica-name.ts';
+import { sleepOf } from '../../ports/sleep-port.ts';
 import { lastServed, onDuty } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { type EngineCore, readOn } from '../core.ts';
@@ -87,6 +88,8 @@ export class StateWatch {
     const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
+    // A look would wake its database server.
+    if (sleepOf(ports.sleep, actor.record?.value) === 'asleep') return;
     const { isFencedByLogin } = traitsOf(plan?.state);
     if (!isFencedByLogin || !isCurrent()) incidents.report(target, new Map(), 'writers');
     // If a service's home is another machine, the region owns the local data and sets it aside.

@@ -1,3 +1,4 @@
+import { HOPEFUL_RELAUNCHES } from '../../decisions/handover/route-hold.ts';
 import { isFurther, replicaIn, targetOf } from '../../model/replica-name.ts';
 import { servedSite } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
@@ -19,9 +20,17 @@ export function servingTargets({ ports }: EngineCore, actors: Iterable<TargetAct
       const word = actor.standing && ports.observerFor(target).read(record.admitted.incarnation);
       const state = word?.kind === 'seen' && word.value.activation === activation ? word.value.present?.state : null;
       const isWell = state === 'active' ? true : state === 'degraded' ? false : null;
-      replicas.push({ replica: replicaIn(actor.target), activation, isWell, ends: actor.restarts.endsOf(activation) });
+      const ends = actor.restarts.endsOf(activation);
+      const gone = isStalled(actor) ? 'stalled' : actor.restarts.isGone && 'gone';
+      replicas.push({ replica: replicaIn(actor.target), activation, isWell, ends, ...(gone && { gone }) });
     }
     found.set(target, { target, plan: known && isFurther(actor.target) ? known.plan : served.plan, replicas });
   }
   return [...found.values()];
+}
+
+function isStalled({ restarts, runs, record }: TargetActor): boolean {
+  const state = runs.get(record?.value.restart ?? '')?.tx.state;
+  const relaunches = state && 'passage' in state ? (state.passage?.relaunches ?? 0) : 0;
+  return restarts.waits || relaunches > HOPEFUL_RELAUNCHES;
 }

@@ -20,6 +20,7 @@ import type { Freeze, StopReader } from '../../ports/freeze-port.ts';
 import { processesOf } from '../../ports/handle.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import type { RouteMember } from '../../ports/route-port.ts';
+import { sleepOf } from '../../ports/sleep-port.ts';
 import { migrationView } from '../../records/migration.ts';
 import { type DesiredRecord, flipsOf, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -151,8 +152,8 @@ export async function targetView(
   const desired = await core.journal[read]('desired', target);
   const served = admitted ?? record.down?.last ?? null;
   const plan = served === null ? null : await core.library.plan(served.plan);
-  // After a service has left, the region owns its data and sets it aside.
-  const state = record.down?.left === true ? null : (plan?.state ?? null);
+  // After a service has left, the region owns its data and sets it aside. A status wakes no database server.
+  const state = record.down?.left === true || sleepOf(ports.sleep, record) === 'asleep' ? null : (plan?.state ?? null);
   const contract = plan?.route ?? null;
   const head = record.queue[0];
   const shown = head ?? record.restart ?? undefined;

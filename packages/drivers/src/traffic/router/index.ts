@@ -4,10 +4,13 @@ export {
   loginDigest,
   loginHash,
   memberSocket,
+  type RouteMetrics,
   type RouterMetrics,
   routerBuild,
   routerProgram,
+  type Sleep,
   type TrafficProblem,
+  WAKE_MS,
 } from '@idunn/router';
 export {
   type AccessBatches,

@@ -8,6 +8,7 @@ export const HEALTHS: readonly TargetHealth[] = [
   'unknown',
   'deploying',
   'healthy',
+  'asleep',
   'down',
   'never-run',
 ];
