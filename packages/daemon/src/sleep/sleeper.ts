@@ -23,7 +23,7 @@ export interface SleeperDeps {
   stored(): ReadonlyMap<string, Sleep>;
   /** Writes durably, and then tells the router and the engine. */
   store(target: string, sleep: Sleep | undefined): Promise<void>;
-  /** Closes Idunn's own connections to the service's state. */
+  /** Closes Idunn's own connections to the service's state, which would keep its database server awake. */
   closeState(target: string): Promise<void>;
   onFault(fault: unknown): void;
 }
@@ -126,7 +126,10 @@ export class Sleeper {
     const { changes, evicted, awaitsRoom } = decideSleep({ services, relations, pinned, memory });
     for (const target of evicted) this.#used.set(target, { mark: this.#used.get(target)?.mark ?? '', atMs: -Infinity });
     for (const [target, phase] of changes) await this.#enter(target, phase, up.get(target) ?? []);
-    await this.#closeStates(services);
+    for (const { target, isStopped } of services) {
+      if (isStopped && !this.#closed.has(target)) await deps.closeState(target);
+      this.#closed[isStopped ? 'add' : 'delete'](target);
+    }
     if (changes.length + evicted.length > 0) this.#isDue = true;
     const isMoving = services.some(({ phase, isStopped, isStalled }) => !isOver(phase) && !isStopped && !isStalled);
     const limitsMs = services.flatMap(({ target, phase }) =>
@@ -173,15 +176,5 @@ export class Sleeper {
     const since = new Date(this.#deps.clock.wallMs()).toISOString();
     const activations = this.#deps.stored().get(target)?.activations ?? [...current];
     return this.#deps.store(target, phase === null ? undefined : { phase, activations, since });
-  }
-
-  /** A reading that was under way may have connected again, and would keep a database server awake. */
-  async #closeStates(services: readonly Service[]): Promise<void> {
-    const inUse = new Set(services.filter(({ isInUse }) => isInUse).map(({ target }) => target));
-    for (const { target, isStopped } of services) {
-      const isDue = !this.#closed.has(target) || this.#relations.get(target)?.providers.some((one) => inUse.has(one));
-      if (isStopped && isDue) await this.#deps.closeState(target);
-      this.#closed[isStopped ? 'add' : 'delete'](target);
-    }
   }
 }

@@ -78,13 +78,17 @@ export class MysqlAccess {
     return this.#databaseOf(state, { host: 'none.invalid', port: 3_306, user: '', password: '' });
   }
 
+  release(state: StateContract): Promise<void> {
+    return this.#sessions.release(state.root);
+  }
+
   close(): Promise<void> {
     return this.#sessions.close();
   }
 
   #databaseOf(state: StateContract, admin: MysqlAddress): MysqlDatabase {
     const { fleet, key, clock, secrets } = this.#options;
-    const [name, session] = [state.stateId, this.#sessions.of(JSON.stringify(admin))];
+    const [name, session] = [state.stateId, this.#sessions.of(JSON.stringify(admin), state.root)];
     const passwordOf = (use: string): string => derivedPassword(key, 'mysql', `${name} ${use}`);
     return {
       fleet,

@@ -30,7 +30,11 @@ export function withMysql(
     writeNonce: (state, nonce) => files.writeNonce(state, nonce),
     sync: (state) => files.sync(state),
     finishExchange: (state, request) => files.finishExchange(state, request),
-    release: (state) => files.release(state),
+    release(state) {
+      // A server that hangs must not delay the caller.
+      access.release(state).catch(() => undefined);
+      return files.release(state);
+    },
     close: () => access.close().then(() => files.close()),
   };
   return { lease, mysql: access };

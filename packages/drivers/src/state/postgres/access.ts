@@ -93,6 +93,10 @@ export class ServerAccess {
     return lacks ? { ...db, admin: { ...admin, sslmode: 'disable' } } : db;
   }
 
+  release(state: StateContract): Promise<void> {
+    return this.#sessions.release(state.root);
+  }
+
   close(): Promise<void> {
     return this.#sessions.close();
   }
@@ -115,7 +119,7 @@ export class ServerAccess {
 
   #databaseOf(state: StateContract, admin: ConnectionSettings): StateDatabase {
     const { fleet, key, clock, secrets, intercept } = this.#options;
-    const session = this.#sessions.of(formatUrl(admin));
+    const session = this.#sessions.of(formatUrl(admin), state.root);
     return {
       fleet,
       clock,

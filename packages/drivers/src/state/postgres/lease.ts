@@ -44,7 +44,11 @@ export function withPostgres(
     writeClaim: (state, claim, over) => of(state).writeClaim(state, claim, over),
     exchange: (state, request) => of(state).exchange(state, request),
     finishExchange: (state, request) => files.finishExchange(state, request),
-    release: (state) => files.release(state),
+    release(state) {
+      // A server that hangs must not delay the caller.
+      access.release(state).catch(() => undefined);
+      return files.release(state);
+    },
     openRole: (state, activation, epoch) => access.use(state, (db) => openRole(db, serviceRole(db, activation), epoch)),
     lockOut: (state, activation, deadlineMs) =>
       access.use(state, (db) => lockOut(db, serviceRole(db, activation), deadlineMs)),

@@ -15,6 +15,8 @@ export class SharedSessions {
   readonly #open: (url: string) => Promise<ClosableSession>;
   readonly #shared = new Map<string, Shared>();
   readonly #turns = new Turns();
+  /** The URL that each state root used last. */
+  readonly #urls = new Map<string, string>();
   #isClosed = false;
 
   constructor(timers: Timers, open: (url: string) => Promise<ClosableSession>) {
@@ -22,8 +24,16 @@ export class SharedSessions {
     this.#timers = timers;
   }
 
-  of(url: string): Session {
+  of(url: string, root = ''): Session {
+    this.#urls.set(root, url);
     return { query: (text, values) => this.#query(url, text, values) };
+  }
+
+  /** Closes the state's connection after its pending statements, so that the server may sleep. Others connect again. */
+  async release(root: string): Promise<void> {
+    const url = this.#urls.get(root);
+    this.#urls.delete(root);
+    if (url !== undefined) await this.#close(url, (close) => this.#turns.take(url, close));
   }
 
   async close(): Promise<void> {
@@ -47,10 +57,11 @@ export class SharedSessions {
     }
   }
 
-  async #close(url: string): Promise<void> {
+  async #close(url: string, when = (close: () => Promise<void>) => close()): Promise<void> {
     const shared = this.#shared.get(url);
     this.#shared.delete(url);
     shared?.cancelClose?.();
-    await (await shared?.opening.catch(() => null))?.close();
+    const connection = await shared?.opening.catch(() => null);
+    if (connection) await when(() => connection.close());
   }
 }
