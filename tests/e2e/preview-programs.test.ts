@@ -41,6 +41,11 @@ const redis = (command) => {
 };
 const sql = (query) => execFileSync(PSQL, ['-Atc', query, DATABASE_URL]);
 if (part === 'release' && REDIS) sql('CREATE TABLE IF NOT EXISTS answer AS SELECT 42'), await redis('PING');
+// The throwaway servers of a rehearsal have no port. A low pid shows that they have a sandbox.
+if (part === 'release' && REDIS && EXPECTED === 'nothing') {
+  const [, pid, port] = /process_id:(\\d+).*tcp_port:(\\d+)/s.exec(await redis('INFO server'));
+  if (port === '0' && Math.max(pid, Number(sql('SELECT pg_backend_pid()'))) > 200) process.exit(1);
+}
 if (part === 'sql') console.log(String(sql('TABLE answer')));
 if (part === 'write') new DatabaseSync(DB).exec('CREATE TABLE IF NOT EXISTS written (a)');
 if (part === 'worker') writeFileSync('/tmp/worker-' + PORT, 'runs'), setInterval(() => {}, 1000);
@@ -48,6 +53,7 @@ if (part === 'probe') await fetch('http://127.0.0.1:' + PORT);
 if (part === 'web') {
   if (DB) new DatabaseSync(DB).exec('CREATE TABLE IF NOT EXISTS notes (a)');
   createServer(async ({ url }, response) => {
+    if (url === '/pid') return response.end(String(process.pid));
     if (url === '/sql') return response.end(sql('TABLE answer'));
     if (url === '/redis') return response.end(await redis('INCR visits'));
     response.end(url === '/worker' ? String(reads('/tmp/worker-' + PORT)) : reached.join());
@@ -163,7 +169,7 @@ ${environment}DB = "{state-path:db}"`,
   await done('job', 'run', 'fix', 'nightly');
   await done('verify', 'fix');
 
-  const pid = Number(/"pid": ?(\d+)/.exec(await done('status', 'fix', '--json'))?.[1]);
+  const pid = Number(await ask(11, '/pid'));
   assert.equal(readFileSync(`/proc/${pid}/oom_score_adj`, 'utf8'), '1000\n');
   process.kill(daemon, 'SIGKILL');
   assert.equal(await ask(11), '');
@@ -241,7 +247,7 @@ REDIS = "redis://:{dependency-secret:redis}@{dependency-host:redis}:{dependency-
   for (const target of ['fix-postgres', 'fix-redis', 'fix']) await done('up', target);
   assert.deepEqual([await ask(11), await ask(11, '/sql')], ['', '42\n']);
   assert.match(await ask(11, '/redis'), /^:1\r$/m);
-  assert.match(await done('exec', 'fix', '--', 'node', 'app.mjs', 'sql'), /reached \[\]\n42/);
+  assert.match(await done('exec', 'fix', '--with-lease', '--', 'node', 'app.mjs', 'sql'), /reached \[\]\n42/);
   assert.match(await readsFile(), /No such file/);
   assert.match(await callsOut(), /IOERR/);
   await done('restart', 'fix-postgres');

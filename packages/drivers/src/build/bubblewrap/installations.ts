@@ -17,7 +17,7 @@ const PARTS = ['bin', 'lib', 'lib64', 'libexec', 'include', 'pyvenv.cfg'];
  * programs were chosen for steps that see the whole machine.
  */
 export async function installationsOf(
-  { allowedPrograms, environment }: BubblewrapGrant,
+  { allowedPrograms, environment }: Pick<BubblewrapGrant, 'allowedPrograms' | 'environment'>,
   view: readonly Shown[],
   hidden: readonly string[],
 ): Promise<readonly Shown[]> {

@@ -1,18 +1,15 @@
 import { existsSync, globSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { installationsOf } from '../../build/bubblewrap/installations.ts';
 import { covers, isBelow, type Shown, systemView } from '../../build/bubblewrap/view.ts';
 import { findBubblewrap } from './find.ts';
 
 /** What languages and servers read at run time, beyond what a build step sees. */
 const SETTINGS = [
-  '/etc/{passwd,group,hosts,timezone,os-release,fonts,papersize}',
-  '/etc/{java,java-*,python3*,ImageMagick-*,php.ini,php.d,crypto-policies}',
-  '/etc/php/*/{cli,mods-available}',
+  '/etc/{passwd,group,hosts,timezone,papersize,java,python3*,ImageMagick-*,php.ini,php.d,crypto-policies}',
   '/var/cache/fontconfig',
   '/sys/devices/system/cpu',
 ];
-/** What an installed program needs of its prefix. The prefix may be somebody's home. */
-const OF_PREFIX = ['bin', 'lib', 'lib64', 'libexec', 'conf', 'pyvenv.cfg'];
 
 /** All that an isolated program sees besides the system. Paths are absolute, and Idunn or the binding chose them. */
 export interface OwnFiles {
@@ -20,6 +17,8 @@ export interface OwnFiles {
   readonly hidden: readonly string[];
   /** Programs of the machine, which are shown with their libraries. */
   readonly programs: readonly string[];
+  /** The binding's `PATH` and certificates name more of those. */
+  readonly environment?: Readonly<Record<string, string>>;
   readonly read: readonly string[];
   /** The source of each writable path. */
   readonly write: Readonly<Record<string, string>>;
@@ -28,10 +27,13 @@ export interface OwnFiles {
 }
 
 /** The bubblewrap arguments for a file system that holds only the system's programs and these files. */
-export async function ownFilesWords({ hidden, programs, read, write, temporary }: OwnFiles): Promise<string[]> {
-  const system = await systemView();
+export async function ownFilesWords(files: OwnFiles): Promise<string[]> {
+  const { hidden, programs, environment = {}, read, write, temporary } = files;
+  const base = await systemView();
+  const allowedPrograms = Object.fromEntries(programs.entries());
+  const system = [...base, ...(await installationsOf({ allowedPrograms, environment }, base, hidden))];
   const isInSystem = (path: string): boolean => system.some(({ destination }) => isBelow(path, destination));
-  const readable = [...globSync(SETTINGS), ...programs.flatMap(namesOf).flatMap(installationOf), ...read];
+  const readable = [...globSync(SETTINGS), ...programs, ...read];
   const own = [...new Set(readable.filter(existsSync).flatMap(namesOf))]
     .filter((path) => !isInSystem(path) || hidden.some((over) => isBelow(path, over)))
     .map((path): Shown => ({ kind: 'read-only', source: path, destination: path }));
@@ -54,12 +56,6 @@ export async function ownFilesWords({ hidden, programs, read, write, temporary }
 
 /** A link on the way to a path is not shown, so the path is mounted under both its names. */
 export const namesOf = (path: string): string[] => [...new Set([path, existsSync(path) ? realpathSync(path) : path])];
-
-function installationOf(program: string): readonly string[] {
-  const inOpt = /^\/opt\/[^/]+(?=\/)/.exec(program)?.[0];
-  if (inOpt !== undefined) return [inOpt];
-  return basename(dirname(program)) === 'bin' ? OF_PREFIX.map((name) => join(program, '../..', name)) : [program];
-}
 
 function wordsOf(shown: Shown): readonly string[] {
   if (shown.kind === 'link') return ['--symlink', shown.target];

@@ -29,7 +29,10 @@ async function mountsOf(
 ): Promise<readonly string[]> {
   const programs = hostInterpreters(launch).map(({ path }) => path);
   const read = [release, toolsDirectory(dirname(release)), ...shown];
-  const mounts = await ownFilesWords({ hidden: hidden?.() ?? [], programs, read, write, temporary });
+  const environment = Object.fromEntries(
+    Object.entries(launch.environment).flatMap(([name, value]) => ('literal' in value ? [[name, value.literal]] : [])),
+  );
+  const mounts = await ownFilesWords({ hidden: hidden?.() ?? [], programs, environment, read, write, temporary });
   return [...mounts, ...namesOf(release).flatMap((name) => viewWords(writable, name))];
 }
 
