@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { request } from 'node:https';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -50,6 +53,18 @@ test('the dashboard on a domain, beside a service', { skip: NO_PEBBLE }, async (
     await served();
     assert.equal((await visit(fleet, SHOP, root)).body, 'shop');
     assert.ok((await exits(0, 'open --print')).startsWith(url));
+  });
+
+  await t.test('a forge’s delivery of several megabytes passes the router', async () => {
+    const webhook = JSON.parse(await exits(0, 'webhook shop --json')) as { url: string; secret: string };
+    assert.equal(webhook.url, `${url}/hooks/shop`);
+    const body = Buffer.alloc(5_000_000, ' ');
+    const signature = createHmac('sha256', webhook.secret).update(body).digest('hex');
+    const headers = { host: new URL(url).host, 'x-gitea-signature': signature };
+    const place = { host: '127.0.0.1', port: sitePorts(fleet).tlsPort, servername: PAGE, path: '/hooks/shop' };
+    const sent = request({ ...place, method: 'POST', headers, ca: root, agent: false }).end(body);
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+    assert.equal(answer.resume().statusCode, 202);
   });
 
   await t.test('people are invited, changed and removed', async () => {

@@ -1,12 +1,19 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import type { Webhook } from '@idunn/client';
+import { noPostgres, startPostgres } from '@idunn/drivers/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { NO_GITEA, startGitea } from './lib/gitea.ts';
+import { needsGroups } from './lib/groups.ts';
 import { addNotes } from './lib/notes.ts';
+import { addOrders, BREAKING, COMPATIBLE, rebindOrders } from './lib/orders.ts';
 import { until } from './lib/until.ts';
 
 /** A fleet with the service `notes`, which is not deployed yet. */
@@ -158,4 +165,33 @@ test('a push to a real forge is deployed, and its commit gets a status', { skip:
   const unplanned = await push(await fleet.commit({ 'deployment/notes.toml': 'no recipe' }));
   await statusOf(unplanned, 'failure');
   assert.equal(await doctor(), 'good notes: the forge took the last status');
+});
+
+test('a status says what the rehearsal of a migration found', { skip: needsGroups || noPostgres() }, async (t) => {
+  const descriptions = new Map<string | undefined, string>();
+  await using github = createServer((request, response) => {
+    void json(request).then((body) => {
+      descriptions.set(request.url?.split('/').at(-1), (body as { description: string }).description);
+      response.writeHead(201).end();
+    });
+  }).listen(0, '127.0.0.1');
+  await once(github, 'listening');
+  await using server = await startPostgres();
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const orders = await addOrders(fleet, server.url);
+  assert.equal((await fleet.up('orders')).code, 0);
+  const api = `http://127.0.0.1:${(github.address() as AddressInfo).port}`;
+  await rebindOrders(fleet, (text) => `${text}\n[forge]\nkind = "github"\napi = "${api}"\ntoken = { secret = "t" }\n`);
+  assert.ok((await fleet.client.setSecrets('orders', { secrets: [{ name: 't', value: btoa('word') }] })).ok);
+  const deployed = async (commit: string): Promise<string> => {
+    assert.equal((await fleet.up('orders')).code, 0);
+    return until(
+      () => descriptions.get(commit) ?? '',
+      (text) => text.startsWith('Deployed'),
+    );
+  };
+  assert.equal(await deployed(await fleet.commit({ 'orders/notes.txt': 'no migration' })), 'Deployed');
+  assert.match(await deployed(await orders.migrate(COMPATIBLE)), /Migration: old version survives it; no pause$/);
+  assert.match(await deployed(await orders.migrate(BREAKING)), /old version must stop first; expected pause \d/);
 });
