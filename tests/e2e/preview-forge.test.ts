@@ -172,7 +172,7 @@ test('a status says what the rehearsal of a migration found', { skip: needsGroup
   await using github = createServer((request, response) => {
     void json(request).then((body) => {
       descriptions.set(request.url?.split('/').at(-1), (body as { description: string }).description);
-      response.writeHead(201).end();
+      return response.writeHead(201).end();
     });
   }).listen(0, '127.0.0.1');
   await once(github, 'listening');

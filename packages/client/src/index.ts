@@ -13,7 +13,6 @@ export {
   THIS_MEMBER,
 } from './api.ts';
 export { type Client, createClient, type LogQuery } from './client.ts';
-export { describeMigration } from './database-text.ts';
 export {
   type Account,
   defaultDirectories,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TransactionView } from '@idunn/authority';
-import { describeMigration } from '@idunn/client';
+import { describeMigration } from '@idunn/client/database-words';
 import { migrationOf } from './migration.ts';
 
 async function described(more: object | null, pause?: object): Promise<string | null> {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ATTEMPTS_LIMIT, outbox, WAITING_LIMIT } from './outbox.ts';
-import type { Attempt, CommitStatus } from './status-api.ts';
+import type { CommitStatus, SendResult } from './status-api.ts';
 
 /** Time passes only in `drained`, which returns each request as `SECOND COMMIT STATE`. */
-function outboxOf(answer: (count: number) => Partial<Attempt> = () => ({})) {
+function outboxOf(answer: (count: number) => Partial<SendResult> = () => ({})) {
   const sent: string[] = [];
   const timers: (() => void)[] = [];
   let nowMs = 0;
@@ -16,7 +16,7 @@ function outboxOf(answer: (count: number) => Partial<Attempt> = () => ({})) {
     });
     return () => undefined;
   };
-  const send = ({ commit, state }: CommitStatus): Promise<Attempt> => {
+  const send = ({ commit, state }: CommitStatus): Promise<SendResult> => {
     const count = sent.push(`${nowMs / 1_000} ${commit} ${state}`);
     return Promise.resolve({ outcome: 'sent', detail: '', waitMs: 0, ...answer(count) });
   };
@@ -24,7 +24,7 @@ function outboxOf(answer: (count: number) => Partial<Attempt> = () => ({})) {
   return {
     queue: (commit: string, state: CommitStatus['state'], context = 'idunn/shop') =>
       queue({ commit, state, context, url: null, description: '' }),
-    async drained(): Promise<string[]> {
+    drained: async (): Promise<string[]> => {
       for (await turn(); timers.length > 0; await turn()) timers.shift()?.();
       return sent;
     },

@@ -1,5 +1,5 @@
 import { pause, type Timers } from '@idunn/kernel';
-import type { Attempt, CommitStatus } from './status-api.ts';
+import type { CommitStatus, SendResult } from './status-api.ts';
 
 /** GitHub asks for a second between two writes. Each failure doubles the wait, so the tries span four minutes. */
 export const GAP_MS = 1_000;
@@ -9,7 +9,7 @@ export const WAITING_LIMIT = 256;
 
 /** Returns a function that queues a status. They go out one at a time, and only the newest of a commit and context. */
 export function outbox(
-  send: (status: CommitStatus) => Promise<Attempt>,
+  send: (status: CommitStatus) => Promise<SendResult>,
   timers: Pick<Timers, 'after'>,
   stopped: AbortSignal,
 ): (status: CommitStatus) => void {

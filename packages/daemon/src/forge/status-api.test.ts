@@ -12,7 +12,7 @@ test('each forge gets its own path and state names, within its limits, and no re
   const server = createServer((request, response) => {
     void json(request).then((body) => {
       requests.push([request.url, request.headers.authorization, body]);
-      response.writeHead(307, { location: '/elsewhere' }).end();
+      return response.writeHead(307, { location: '/elsewhere' }).end();
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

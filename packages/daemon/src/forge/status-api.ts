@@ -23,7 +23,7 @@ export interface ForgeAnswer {
   readonly body: string;
 }
 
-export interface Attempt {
+export interface SendResult {
   /** Only `failed` is tried again. */
   readonly outcome: 'sent' | 'failed' | 'rejected';
   /** Never quotes the forge's answer, which may repeat the token. */
@@ -60,7 +60,7 @@ export async function postStatus(
   return { status: answer.statusCode ?? 0, headers: answer.headers, body: text };
 }
 
-export function judgeAnswer({ status, headers, body }: ForgeAnswer, nowMs: number): Attempt {
+export function judgeAnswer({ status, headers, body }: ForgeAnswer, nowMs: number): SendResult {
   // GitHub's headers begin with `x-`, and GitLab's do not. Both give the reset in seconds since 1970.
   const limit = (name: string): number => Number(headers[`x-ratelimit-${name}`] ?? headers[`ratelimit-${name}`]);
   const after = headers['retry-after'] ?? '';

@@ -1,5 +1,6 @@
 import { admissionsOf, type EngineApi, flipsOf, type TransactionEvent } from '@idunn/authority';
-import { type DoctorCheck, describeMigration } from '@idunn/client';
+import type { DoctorCheck } from '@idunn/client';
+import { describeMigration } from '@idunn/client/database-words';
 import { messageOf, Turns } from '@idunn/kernel';
 import type { DaemonContext } from '../context.ts';
 import { readRecord } from '../records.ts';
@@ -7,7 +8,7 @@ import type { TriedCommits } from '../tried-commits.ts';
 import type { CommitReport } from './forge.ts';
 import { migrationOf } from './migration.ts';
 import { outbox } from './outbox.ts';
-import { type Attempt, type CommitStatus, judgeAnswer, postStatus } from './status-api.ts';
+import { type CommitStatus, judgeAnswer, postStatus, type SendResult } from './status-api.ts';
 
 const REQUEST_LIMIT_MS = 20_000;
 const COMMIT = /^(?:[0-9a-f]{40}|[0-9a-f]{64})$/;
@@ -30,7 +31,7 @@ export class Statuses {
   /** These three are by service. */
   readonly #outboxes = new Map<string, (status: CommitStatus) => void>();
   readonly #pendingTransaction = new Map<string, string>();
-  readonly #last = new Map<string, Attempt & { readonly atMs: number }>();
+  readonly #last = new Map<string, SendResult & { readonly atMs: number }>();
 
   constructor(context: DaemonContext, engine: Engine, tried: Pick<TriedCommits, 'of'>, stopped: AbortSignal) {
     [this.#context, this.#engine, this.#tried, this.#stopped] = [context, engine, tried, stopped];
@@ -40,7 +41,7 @@ export class Statuses {
     if (!COMMIT.test(commit)) return;
     const headline = HEADLINES[of][state] + (refusal ? ` (${refusal.code})` : '');
     const description = migration ? `${headline}. ${describeMigration(migration)}` : headline;
-    const send = (status: CommitStatus): Promise<Attempt> => this.#send(service, status);
+    const send = (status: CommitStatus): Promise<SendResult> => this.#send(service, status);
     const queue = this.#outboxes.get(service) ?? outbox(send, this.#context.machine.timers, this.#stopped);
     this.#outboxes.set(service, queue);
     const context = `idunn/${service}${of === 'preview' ? '/preview' : ''}`;
@@ -74,9 +75,9 @@ export class Statuses {
     return served.find((one) => one.transaction !== transaction)?.revision;
   }
 
-  async #send(service: string, status: CommitStatus): Promise<Attempt> {
+  async #send(service: string, status: CommitStatus): Promise<SendResult> {
     const { fleet, secrets, machine, log } = this.#context;
-    const post = async (): Promise<Attempt> => {
+    const post = async (): Promise<SendResult> => {
       const binding = fleet.last.fleet.bindings.get(service)?.binding;
       const token = binding?.forge?.token && (await secrets.read(service, binding.forge.token.secret));
       if (!binding || !token?.ok) return { outcome: 'rejected', detail: 'the token cannot be read', waitMs: 0 };
@@ -85,7 +86,7 @@ export class Statuses {
       return judgeAnswer(answer, machine.clock.wallMs());
     };
     const attempt = await post().catch(
-      (error): Attempt => ({ outcome: 'failed', detail: messageOf(error), waitMs: 0 }),
+      (error): SendResult => ({ outcome: 'failed', detail: messageOf(error), waitMs: 0 }),
     );
     this.#last.set(service, { ...attempt, atMs: machine.clock.wallMs() });
     if (attempt.outcome !== 'sent') log.warn({ part: 'forge', target: service }, `no status set: ${attempt.detail}`);

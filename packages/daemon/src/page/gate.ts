@@ -116,7 +116,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const { origin } = entrance;
     const isFile = (method === 'GET' || method === 'HEAD') && !/^\/(?:v1\/|metrics\b)/.test(url);
     // A forge is no browser: it names no origin, and its signature takes the place of a session.
-    const webhook = method === 'POST' && url.startsWith('/hooks/') ? options.webhook : undefined;
+    const webhook = `${method} ${url}`.startsWith('POST /hooks/') ? options.webhook : undefined;
     const isOpen = isFile || webhook !== undefined;
     const foreign = whyNotOurHost(origin, headers) ?? (isOpen ? null : whyNotOurOrigin(origin, method, headers));
     if (foreign !== null) return send(reply, refused(foreign));

@@ -28,6 +28,14 @@ export const accessShape = {
   ca_file: absolutePath.optional(),
 } as const;
 
+const API_URL = /^(?:https:\/\/[^/@?#]+|http:\/\/(?:localhost|\[::1\]|127(?:\.\d+){3})(?::\d+)?)(?:\/[^?#]*)?$/;
+
+export const forgeTable = z.strictObject({
+  kind: z.enum(['github', 'gitlab', 'forgejo', 'gitea']).optional(),
+  api: z.url().regex(API_URL, 'an https URL without a login, or an http URL of this machine').optional(),
+  token: reference.optional(),
+});
+
 type Access = z.infer<z.ZodObject<typeof accessShape>>;
 type Entry = Access & { readonly origin: string };
 type Source = Entry & { readonly submodule: readonly Entry[] };

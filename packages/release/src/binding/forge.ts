@@ -1,20 +1,10 @@
-import { z } from 'zod';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { parseOrigin } from '../source/origin.ts';
-import { accessShape } from './access.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
-const API_URL = /^(?:https:\/\/[^/@?#]+|http:\/\/(?:localhost|\[::1\]|127(?:\.\d+){3})(?::\d+)?)(?:\/[^?#]*)?$/;
-
-export const forgeTable = z.strictObject({
-  kind: z.enum(['github', 'gitlab', 'forgejo', 'gitea']).optional(),
-  api: z.url().regex(API_URL, 'an https URL without a login, or an http URL of this machine').optional(),
-  token: accessShape.token,
-});
-
-export type ForgeKind = NonNullable<z.infer<typeof forgeTable>['kind']>;
+type ForgeKind = NonNullable<NonNullable<Binding['forge']>['kind']>;
 
 const HOSTS: readonly (readonly [RegExp, ForgeKind])[] = [
   [/^github\.|\.ghe\.com$/, 'github'],
