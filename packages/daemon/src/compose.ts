@@ -60,6 +60,7 @@ import { composeWatching, type DaemonWatches } from './watch/compose.ts';
 import { writeChecks, writeNotes } from './writes.ts';
 
 export interface Daemon {
+  readonly parts: ApiParts;
   /** Resumes unfinished transactions, starts the observer, and listens on the operator's socket. */
   start(): Promise<Outcome<'serving'>>;
   /** Stops serving and deciding. The router, the observer and the workloads keep running. */
@@ -215,6 +216,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   });
   forge.routes(server, served, () => page.origin());
   return ok({
+    parts: served,
     async start() {
       const begunMs = context.machine.clock.monotonicMs();
       // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.

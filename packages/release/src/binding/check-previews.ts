@@ -18,8 +18,13 @@ export function checkPreviews(document: Document, binding: Sections<BindingShape
     const ways = 'Add scrub = ["bin/scrub"] or neutralise statements, or scrub = false if any branch may read it all';
     add('scrub', 'missing-field', ` is missing: data = "copy" gives production’s data to unreviewed code. ${ways}`);
   }
-  for (const key of previews.data === 'copy' ? [] : ['scrub', 'neutralise', 'uploads'])
-    if (has('previews', key)) add(key, 'invalid-value', ': it needs data = "copy"');
+  const forCopy = {
+    scrub: previews.scrub !== undefined,
+    neutralise: previews.neutralise.length > 0,
+    uploads: previews.uploads,
+  };
+  for (const [key, isSet] of Object.entries(forCopy))
+    if (isSet && previews.data !== 'copy') add(key, 'invalid-value', ': it needs data = "copy"');
   if (has('previews', 'certificate') !== has('previews', 'key'))
     add(
       has('previews', 'key') ? 'certificate' : 'key',
