@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { appendFile, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { noPostgres, startMysql, startPostgres, TESTED_MYSQL } from '@idunn/drivers/testing';
@@ -11,6 +11,7 @@ import type { PreviewSettings } from '@idunn/release';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
+import { NO_PODMAN, type Podman, startPodman, writeImageArchive } from './lib/podman.ts';
 import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 
@@ -62,10 +63,16 @@ function reasonOf(outcome: Outcome<unknown>): string {
   return `${outcome.refusal.code}: ${outcome.refusal.reason}`;
 }
 
-async function shopFleet(t: TestContext, kind: 'sqlite' | 'postgres' | 'mysql') {
+async function shopFleet(t: TestContext, kind: 'sqlite' | 'postgres' | 'mysql', engine?: () => Promise<Podman>) {
   // The daemon must end before its fleet, whose programs it would start again.
   t.after(() => kill());
   const fleet = await makeFleet(t);
+  if (engine)
+    await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${(await engine()).socket}"\n`);
+  async function asPreview(target: string): Promise<void> {
+    const file = join(fleet.directory, `bindings/${target}.toml`);
+    await writeFile(file, `preview_of = "shop"\n${await readFile(file, 'utf8')}`);
+  }
   async function start() {
     const child = fork(join(import.meta.dirname, 'lib/data-daemon.mjs'), [fleet.directory], { execArgv: [] });
     await once(child, 'message');
@@ -103,6 +110,7 @@ protocol = "http"\nrouted = true`,
       binding: `[state]\nroot = "${root}"\n${url ? `${kind} = { secret = "server" }` : ''}
 [environment]\nPORT = "{endpoint-port}"\nDB = "{state-${slot}:db}"\nFILES = "{state-path:files}"\n`,
     });
+    if (target !== 'shop') await asPreview(target);
     const words = [fleet.command, '--fleet', fleet.directory, 'secret', 'set', target, 'server'];
     if (url) execFileSync(process.execPath, words, { input: url });
     return root;
@@ -112,6 +120,7 @@ protocol = "http"\nrouted = true`,
     fleet,
     idunn,
     bind,
+    asPreview,
     call,
     sql: (target: string, text: string) => idunn('exec', target, '--with-lease', '--', ...byApp(text)),
     copy: (into: string, settings: Partial<PreviewSettings>) =>
@@ -183,10 +192,15 @@ test('a preview gets a scrubbed copy of SQLite data, or none', { skip }, async (
   await t.test('a new release gets a new backup, which may be copied as it is, with its uploads', async () => {
     const second = await bind('two');
     const { revision } = (await fleet.up('shop')).outcome;
+    // The head of the branch declares another database than the live release.
+    await fleet.edit('deployment/two.toml', (text) => text.replace('app.db', 'next.db'));
     const { backup, commit } = must(await copy('two', { scrub: false, uploads: true }));
     const { backups } = JSON.parse(await idunn('backup', 'shop', '--list', '--json'));
     assert.deepEqual([commit, backups.map((one: { file: string }) => one.file)], [revision, [backup]]);
-    assert.deepEqual(secretsIn(second), [join(second, 'data/app.db'), join(second, `data/${SECRET}.jpg`)]);
+    assert.deepEqual(secretsIn(join(second, 'data')), [
+      join(second, 'data/app.db'),
+      join(second, `data/${SECRET}.jpg`),
+    ]);
   });
 });
 
@@ -220,13 +234,15 @@ const [MARIADB] = TESTED_MYSQL;
 test('a hosted MariaDB is copied into one of idunn add', { skip: skip || (MARIADB?.skip ?? true) }, async (t) => {
   assert.ok(MARIADB);
   const hosted = await startMysql(t, MARIADB);
-  const { fleet, idunn, bind, call, sql, copy, copies } = await shopFleet(t, 'mysql');
+  const { fleet, idunn, bind, asPreview, call, sql, copy, copies } = await shopFleet(t, 'mysql');
   await bind('shop', hosted.url);
   const root = await bind('one');
   await idunn('up', 'shop');
   await sql('shop', `${PEOPLE} CREATE FULLTEXT INDEX words ON people (email); CREATE VIEW v AS SELECT * FROM people`);
   assert.equal(must(await call('serverOf', 'shop')), 'mariadb');
   await idunn('add', 'mariadb', '--to', 'one', '--port', String(Number(new URL(fleet.url).port) + 19));
+  await asPreview('one-mariadb');
+  await idunn('up', 'one-mariadb');
   must(await copy('one', SCRUB));
   await idunn('up', 'one');
   assert.equal(await sql('one', 'SELECT * FROM v'), '1\tnobody\tnö\n2\tnobody\tnö');
@@ -235,4 +251,42 @@ test('a hosted MariaDB is copied into one of idunn add', { skip: skip || (MARIAD
   const server = join(fleet.directory, 'data/one-mariadb');
   assert.equal(spawnSync('grep', ['-rqa', 'nobody', server]).status, 0);
   assert.deepEqual([secretsIn(root, server), await copies()], [[], []]);
+});
+
+test('the scrub of an image runs in its container, and the files keep their owners', {
+  skip: skip || NO_PODMAN,
+}, async (t) => {
+  const { fleet, idunn, asPreview, copy, copies } = await shopFleet(t, 'sqlite', () => startPodman(t));
+  await writeImageArchive(join(fleet.repository, 'app.tar'), {
+    programs: ['sleep', 'test', 'chown', 'cat'].map((name) => `/usr/bin/${name}`),
+    config: { Entrypoint: ['sleep'], Cmd: ['1000'], StopSignal: 'SIGKILL' },
+  });
+  const model = await readFile(join(fleet.directory, 'bindings/ghostlight.toml'), 'utf8');
+  for (const [at, target] of (['shop', 'one'] as const).entries()) {
+    await mkdir(join(fleet.work, target));
+    await fleet.commit({
+      [`${target}.toml`]: `schema = "idunn.recipe/v1"\ntarget = "${target}"
+health = { kind = "command", argv = ["test", "-d", "/data"] }
+artifact = [{ id = "app", kind = "file", path = "app.tar" }]
+service = { image = { artifact = "app" }, port = 80, protocol = "http", routed = true }
+state.store = [{ id = "data", kind = "files", path = "data", mount = "/data" }]\n`,
+    });
+    const source = model.match(/^(?:origin|ref|minimum_revision) = .*$/gm)?.join('\n');
+    await writeFile(
+      join(fleet.directory, `bindings/${target}.toml`),
+      `schema = "idunn.binding/v1"\ntarget = "${target}"\n[source]\n${source}\nrecipe = "${target}.toml"
+[workload]\ndriver = "container"\nuser = "${USERS[target]}"\ncontainer_root = "mapped"
+[endpoint]\n[route]\nlisten.port = ${Number(new URL(fleet.url).port) + 14 + at}
+[state]\nroot = "${join(fleet.work, target)}"\n`,
+    );
+  }
+  await asPreview('one');
+  await idunn('up', 'shop');
+  await idunn('exec', 'shop', '--with-lease', '--', 'sh', '-c', `echo ${SECRET} > /data/a; chown 33:44 /data/a`);
+  must(await copy('one', { scrub: ['sh', '-c', 'echo nobody > /data/a'], uploads: true }));
+  await idunn('up', 'one');
+  assert.equal(await idunn('exec', 'one', '--', 'cat', '/data/a'), 'nobody');
+  const { uid, gid } = await lstat(join(fleet.work, 'one/data/a'));
+  assert.deepEqual([uid % 65_536, gid % 65_536, secretsIn(join(fleet.work, 'one')), await copies()], [33, 44, [], []]);
+  assert.equal(await idunn('exec', 'shop', '--', 'cat', '/data/a'), SECRET);
 });
