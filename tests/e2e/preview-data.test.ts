@@ -229,6 +229,7 @@ test('no old row of PostgreSQL reaches the preview’s server', { skip: skip || 
   assert.equal(await sql('shop', 'SELECT email FROM people WHERE id = 1'), `${SECRET}ada`);
 });
 
+const LISTENER = 'socket(S, 2, 1, 0); bind(S, pack("Snx12", 2, 80)); listen(S, 9); close(C) while accept(C, S)';
 const [MARIADB] = TESTED_MYSQL;
 
 test('a hosted MariaDB is copied into one of idunn add', { skip: skip || (MARIADB?.skip ?? true) }, async (t) => {
@@ -258,8 +259,8 @@ test('the scrub of an image runs in its container, and the files keep their owne
 }, async (t) => {
   const { fleet, idunn, asPreview, copy, copies } = await shopFleet(t, 'sqlite', () => startPodman(t));
   await writeImageArchive(join(fleet.repository, 'app.tar'), {
-    programs: ['sleep', 'test', 'chown', 'cat'].map((name) => `/usr/bin/${name}`),
-    config: { Entrypoint: ['sleep'], Cmd: ['1000'], StopSignal: 'SIGKILL' },
+    programs: ['perl', 'test', 'chown', 'cat'].map((name) => `/usr/bin/${name}`),
+    config: { Entrypoint: ['perl'], Cmd: ['-e', LISTENER], StopSignal: 'SIGKILL' },
   });
   const model = await readFile(join(fleet.directory, 'bindings/ghostlight.toml'), 'utf8');
   for (const [at, target] of (['shop', 'one'] as const).entries()) {
