@@ -163,6 +163,10 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     domains: call('listDomains'),
     changeDomains: call('changeDomains'),
     setPassword: call('setPassword'),
+    /** With the `version` of an earlier answer, waits up to 20 seconds for a change. */
+    previews: (target: string, after?: string) => ask('listPreviews', { of: target, query: { after } }),
+    /** Resolves once the request is recorded. `previews` shows its result. */
+    changePreview: call('changePreview'),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     /** Edits `[environment]` of the binding, and deploys nothing. */

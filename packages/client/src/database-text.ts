@@ -1,4 +1,4 @@
-import type { Migration, PlanAnswer, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import type { Migration, PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
 import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
@@ -58,3 +58,12 @@ export const mayHaveRun = (phases: readonly { readonly phase: string }[]): boole
 
 /** Idunn cannot know what a program reaches, so every failure after a start says this. */
 export const UNMANAGED_DATA = 'If the new version changed a database that Idunn does not manage, those changes remain.';
+
+export const previewTitle = ({ branch, pull }: Pick<Preview, 'branch' | 'pull'>): string =>
+  branch ?? `pull request ${pull}`;
+
+export function describePreviewData({ data }: Pick<Preview, 'data'>): string {
+  if (data === null) return 'It has no data of production.';
+  const time = `${data.takenAt.slice(0, 16).replace('T', ' ')} UTC`;
+  return `Its data is ${data.isScrubbed ? 'a scrubbed' : 'an unscrubbed'} copy of production’s, as of ${time}.`;
+}

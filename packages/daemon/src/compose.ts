@@ -44,6 +44,7 @@ import { observerKeeper } from './observer/deployer.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
 import { pageRoutes } from './page/routes.ts';
 import { composePolling } from './polling/compose.ts';
+import { previewSlot } from './previews/slot.ts';
 import { productionChecks } from './production-checks.ts';
 import { RegionSlot } from './region/slot.ts';
 import { endingParts } from './removal/compose.ts';
@@ -148,6 +149,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const polling = composePolling(context, drivers, () => served);
   const forge = composeForge(context, engine, tried);
   forge.onHint((service) => polling.look(service));
+  const previews = previewSlot({ context, drivers }, () => served);
   const watching: DaemonWatches = composeWatching(context, drivers, () => served, tried);
   engine.subscribe((event) => {
     watching.hear(event);
@@ -181,6 +183,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     backups: backups.parts,
     offsite: backups.offsite,
     usage: sampler,
+    previews: previews.previews,
     deploymentLogs: drivers.deploymentLogs,
     writes: (target: string, activation?: string) =>
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
@@ -251,12 +254,14 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await page.start();
       await tenants.open({ ...context, api: server, parts: served });
       for (const target of context.fleet.last.targets) polling.look(target);
+      await previews.start();
       return ok('serving');
     },
     async stop() {
       keeper.stop();
       forge.stop();
       await sleep.stop();
+      await previews.stop();
       await notify.stop();
       self.stop();
       const backupsEnded = Promise.all([

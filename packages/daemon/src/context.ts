@@ -39,6 +39,7 @@ import { MachineRecords } from './machines/records.ts';
 import { DOMAIN_KINDS } from './page/domain-record.ts';
 import { PAGE_KINDS } from './page/record.ts';
 import { POLL_KIND } from './polling/record.ts';
+import { FOLLOWED_KIND, PREVIEW_KIND } from './previews/record.ts';
 import { checkSocketPath } from './sockets.ts';
 import { FAILURE_KIND, WATCH_KIND } from './watch/record.ts';
 
@@ -57,6 +58,8 @@ export const DAEMON_KINDS = [
   ...DOMAIN_KINDS,
   BUILD_SECRETS_KIND,
   POLL_KIND,
+  PREVIEW_KIND,
+  FOLLOWED_KIND,
   TRIAL_KIND,
   WATCH_KIND,
   FAILURE_KIND,

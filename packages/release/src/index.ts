@@ -126,7 +126,7 @@ export {
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { compileRoute } from './plan/route.ts';
-export { boundSecrets, plannedSecrets, registryLogin, withCommandSecrets } from './plan/secrets.ts';
+export { boundSecrets, plannedSecrets, registryLogin, sourceOf, withCommandSecrets } from './plan/secrets.ts';
 export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
 export {
   explicitWaits,

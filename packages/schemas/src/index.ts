@@ -25,6 +25,7 @@ export * from './package.ts';
 export * from './people.ts';
 export * from './plan.ts';
 export * from './postgres.ts';
+export * from './previews.ts';
 export * from './push.ts';
 export * from './records-tool.ts';
 export * from './region.ts';

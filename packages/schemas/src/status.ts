@@ -159,6 +159,9 @@ export const targetStatus = z.object({
   isImage: z.exactOptional(z.literal(true)),
   /** The app that it is a server or sibling of. */
   partOf: z.exactOptional(z.string()),
+  /** The service that it is a preview of, or a part of such a preview. */
+  previewOf: z.exactOptional(z.string()),
+  allowsPreviews: z.exactOptional(z.literal(true)),
   /** An app's parts. `server` is the kind of a server. `sharesSource`: it is built from the app's own branch. */
   parts: z.exactOptional(
     z.array(

@@ -5,6 +5,7 @@ export const FOLLOWED: readonly { page: string; by: string; takes: 'console' | {
   { page: 'README.md', by: 'proofs/bare-server.proof.ts', takes: 'console' },
   { page: 'docs/guides/cluster.md', by: 'tests/cluster/guide.test.ts', takes: 'console' },
   { page: 'docs/guides/from-systemd.md', by: 'tests/e2e/adopt.test.ts', takes: 'console' },
+  { page: 'docs/guides/previews.md', by: 'tests/e2e/previews.test.ts', takes: 'console' },
   ...['node-sqlite', 'python-sqlite', 'web-worker', 'monorepo', 'nginx', 'web-server'].map((name) => ({
     page: `docs/guides/${name}.md`,
     by: 'tests/e2e/guides.test.ts',

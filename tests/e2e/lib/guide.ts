@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -61,7 +61,9 @@ export async function followGuide(name: string, reader: Home, differences: Diffe
   const replace = { '~/fleet': fleet, '~/': `${home}/`, '8100': String(await freePort()), ...differences.replace };
   const written = await readFile(join(ROOT, 'docs/guides', `${name}.md`), 'utf8');
   const blocks = blocksOf(Object.entries(replace).reduce((page, [from, to]) => page.replaceAll(from, to), written));
-  assert.ok(blocks.filter((block) => block.kind === 'command' && block.words[1] === 'up').length >= 2);
+  assert.ok(
+    blocks.filter((block) => block.kind === 'command' && /^(?:up|--fleet)$/.test(block.words[1] ?? '')).length >= 2,
+  );
   const { PATH, NODE_COMPILE_CACHE } = process.env;
   const env = { HOME: home, LANG: 'C.UTF-8', PATH: `${BIN}:${PATH}:/usr/sbin`, NODE_COMPILE_CACHE };
   const run = ([program = '', ...rest]: readonly string[]): Promise<{ code: number; out: string; said: string }> => {
@@ -103,6 +105,7 @@ async function write(file: string, { language, text }: Extract<Block, { kind: 'f
   if (language !== 'diff') return writeFile(file, text);
   const without = (sign: string): string =>
     text.replace(/^(.)(.*\n)/gm, (_, first: string, line: string) => (first === sign ? '' : line));
+  if (without('+') === '') return appendFile(file, `\n${without('-')}`);
   const around = (await readFile(file, 'utf8')).split(without('+'));
   assert.equal(around.length, 2, `the diff fits one place of ${file}`);
   await writeFile(file, around.join(without('-')));

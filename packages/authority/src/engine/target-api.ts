@@ -14,6 +14,8 @@ type AddedByDaemon =
   | 'commitSubject'
   | 'partOf'
   | 'parts'
+  | 'previewOf'
+  | 'allowsPreviews'
   | 'machine'
   | 'adoption'
   | 'maintenance'

@@ -21,6 +21,8 @@ export interface FollowOptions extends PreconditionOptions {
   readonly plain?: boolean;
   /** On a terminal, every phase instead of the stages. */
   readonly verbose?: boolean;
+  /** The transaction is one step of a longer command, which says by itself how to look again. */
+  readonly isQuiet?: true;
   readonly onOutcome?: (outcome: OutcomeEvent) => void;
 }
 
@@ -91,7 +93,7 @@ export async function followTransaction(
     endTimeout();
     endGiveUp?.();
   }
-  return leave(context, taken, because);
+  return options.isQuiet ? 'waiting' : leave(context, taken, because);
 }
 
 const ended = ({ progress }: Reporter, followed: Followed): OutcomeEvent | null =>

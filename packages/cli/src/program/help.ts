@@ -11,7 +11,7 @@ const EVERYDAY: Readonly<Record<string, readonly string[]>> = {
 /** The commands as `idunn help --all` lists them. One that is missing here stands under "Other". */
 const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   ...EVERYDAY,
-  'Deployments:': ['try', 'plan', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold', 'webhook'],
+  'Deployments:': ['try', 'preview', 'plan', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold', 'webhook'],
   'Services and their data:': [
     'secret',
     'maintenance',

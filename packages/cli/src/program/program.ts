@@ -21,6 +21,7 @@ import { notifyCommands } from '../notify/program.ts';
 import { offsiteCommands } from '../offsite/program.ts';
 import { pageCommands } from '../page/program.ts';
 import { postgresCommands } from '../postgres/program.ts';
+import { previewCommands } from '../previews/program.ts';
 import { regionCommands } from '../region/program.ts';
 import { releaseCommands } from '../releases/program.ts';
 import { accessCommands } from '../remote/program.ts';
@@ -334,6 +335,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   keyCommands(idunn, environment, finish);
   envCommands(idunn, environment, finish);
   domainCommands(idunn, environment, finish);
+  previewCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
   webhookCommand(idunn, environment, finish);
   secretCommands(idunn, environment, finish);

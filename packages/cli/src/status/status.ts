@@ -3,6 +3,7 @@ import { type CommonOptions, type Context, openContext, refuse, show } from '../
 import { reachable } from '../deploy/urls.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
+import { plural } from '../render/format.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { fit } from '../render/table.ts';
 import { differenceNote } from '../upgrade/difference.ts';
@@ -61,8 +62,14 @@ async function narrowed(
   };
 }
 
-function render(context: Context, value: Status, named: string | undefined): string[] {
+function render(context: Context, all: Status, named: string | undefined): string[] {
   const { environment, located, style, server } = context;
+  const previews = named === undefined ? all.targets.filter(({ previewOf }) => previewOf !== undefined) : [];
+  const value = { ...all, targets: all.targets.filter((one) => !previews.includes(one)) };
+  const byService = Map.groupBy(
+    previews.filter(({ partOf }) => partOf === undefined),
+    ({ previewOf }) => previewOf,
+  );
   // The CLI on a laptop need not have the server's version.
   const note = server === undefined && !context.isTenant ? differenceNote(value.daemon, context) : [];
   const nowMs = environment.nowMs();
@@ -70,6 +77,9 @@ function render(context: Context, value: Status, named: string | undefined): str
     ...(style.isBrief
       ? renderBriefStatus(value, { named, nowMs, style, reachable: (url) => reachable(url, context) })
       : renderStatus(value, `found by ${located.by}`, nowMs, style)),
+    ...[...byService].map(
+      ([service, { length }]) => `${service} has ${plural(length, 'preview')}: idunn preview list --service ${service}`,
+    ),
     ...(note.length === 0 ? [] : ['', ...note]),
   ];
 }

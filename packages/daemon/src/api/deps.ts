@@ -53,6 +53,7 @@ import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
+import type { Previews } from '../previews/previews.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';
@@ -133,7 +134,7 @@ export interface ApiParts {
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
   /** From the last reading of the bindings. */
-  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts'>;
+  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'allowsPreviews'>;
   version(): Promise<Version>;
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;
@@ -194,6 +195,7 @@ export interface ApiParts {
   readonly sleep: SleepParts;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly forge?: Forge;
+  previews?(): Promise<Previews>;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
   writes?(

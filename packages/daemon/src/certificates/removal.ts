@@ -1,5 +1,7 @@
+import { recordsOf } from '@idunn/authority';
 import type { CertificatePort } from '@idunn/host';
 import { readDomain } from '../page/domain-record.ts';
+import { PREVIEW_KIND, previewSchema } from '../previews/record.ts';
 import { listRecords, type RecordReader } from '../records.ts';
 
 /** Deletes a machine's certificates that no recorded plan of another target there asks for. */
@@ -18,6 +20,11 @@ export async function removeCertificates(
   );
   const kept = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
   kept.add((await readDomain(store))?.name ?? '');
+  // A preview that is reset keeps its certificate, because an authority issues only a few for one name.
+  for (const { value } of await recordsOf(store, PREVIEW_KIND, null)) {
+    const { host, wish } = previewSchema.parse(value);
+    if (!wish.isRemoved) kept.add(host);
+  }
   // Include the routes' names, because a first order may be running that has stored nothing yet.
   const all = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
   for (const name of all) if (!kept.has(name)) await acme.remove(name);

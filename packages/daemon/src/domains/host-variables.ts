@@ -1,6 +1,13 @@
 import { urlOf } from '@idunn/authority';
-import { type BindingDocument, compileRoute, HOST_VARIABLES, isClusterBinding, withSetting } from '@idunn/release';
-import { settingOf } from '../variables/settings.ts';
+import {
+  type BindingDocument,
+  type BoundVariable,
+  compileRoute,
+  HOST_VARIABLES,
+  isClusterBinding,
+  withSetting,
+} from '@idunn/release';
+import { boundTo, settingOf } from '../variables/settings.ts';
 import { tomlOf } from './edit.ts';
 
 export function addressOf(bound: BindingDocument, name?: string): string {
@@ -31,6 +38,17 @@ function followed(name: string, value: string, before: BindingDocument, after: B
   if (HOST_VARIABLES.host.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
   const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === addressOf(before);
   return HOST_VARIABLES.url.test(name) && isOwn ? addressOf(after) + (value.endsWith('/') ? '/' : '') : value;
+}
+
+/** The variables of `after`, a copy of a binding under other names, in which its own names have replaced the old. */
+export function followedVariables(before: BindingDocument, after: BindingDocument): Record<string, BoundVariable> {
+  const changed = Object.entries(after.binding.environment).map(([name, bound]) => {
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    const isCopied = kind === 'text' && settingOf(boundTo(before.binding, name))?.value === value;
+    const next = isCopied ? followed(name, value, before, after) : value;
+    return [name, next === value ? bound : typeof bound === 'string' ? next : { ...bound, text: next }];
+  });
+  return Object.fromEntries(changed);
 }
 
 /** Updates the variables that hold the service's own names, and reports those that a person must look at. */

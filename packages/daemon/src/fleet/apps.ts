@@ -22,6 +22,11 @@ export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'par
   return parts === undefined ? {} : { parts };
 }
 
+export function previewStatus({ bindings }: Bound, target: string): Pick<TargetStatus, 'previewOf' | 'allowsPreviews'> {
+  const { preview_of: previewOf, previews } = bindings.get(target)?.binding ?? {};
+  return { ...(previewOf && { previewOf }), ...(previews && { allowsPreviews: true }) };
+}
+
 /** How a server's data is backed up: as the `store` of each app that has one in it, or as a `snapshot` of the whole. */
 export function backupOfServer(binding: Binding | undefined): 'store' | 'snapshot' | null {
   const server = parseServer(binding?.source.server);

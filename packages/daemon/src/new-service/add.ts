@@ -9,7 +9,7 @@ import { accountOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drafted } from './draft.ts';
 
-const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
+export const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
 
 /** Writes the binding that the operator previewed. It is written last, so that everything it names exists. */
 export async function addService(

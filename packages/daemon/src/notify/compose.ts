@@ -38,6 +38,8 @@ export async function composeNotify(
     timers: machine.timers,
     log: (text: string) => context.log.info({ part: 'notify' }, text),
     subjectOf: (target: string, commit: string) => drivers.subjects.of(target, commit),
+    // A broken branch must not wake anybody. Its author sees the commit's status.
+    isMuted: (target: string) => context.fleet.last.fleet.bindings.get(target)?.binding.preview_of !== undefined,
     // These read only the records, so that one target's failing disk or proxy delays no notice of another.
     commitOf: async (target: string) => (await builtLast(store, target))?.plan.source.commit,
     async redact(target: string, text: string) {
@@ -64,7 +66,7 @@ export async function composeNotify(
     hasListeners: () => notifiers.hasListeners(),
     hear(event) {
       notifiers.hear(event);
-      if (event.target !== OBSERVER_TARGET && notifiers.announces()) announce(event);
+      if (event.target !== OBSERVER_TARGET && notifiers.announces() && !shared.isMuted(event.target)) announce(event);
     },
     start: () => notifiers.start(),
     stop() {

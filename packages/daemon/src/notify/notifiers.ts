@@ -61,6 +61,8 @@ export function createNotifiers(parts: {
   readonly redact: (target: string, text: string) => Promise<string>;
   readonly commitOf?: (target: string) => Promise<string | undefined>;
   readonly subjectOf?: SubjectOf;
+  /** Whether nobody is notified about this target. */
+  readonly isMuted?: (target: string) => boolean;
   readonly log: (text: string) => void;
 }): Notifiers {
   const { fleet, engine, timers, redact, commitOf, subjectOf, log } = parts;
@@ -87,6 +89,7 @@ export function createNotifiers(parts: {
 
   async function tell({ at, target, state, incident, code, detail, remedy }: IncidentEvent): Promise<void> {
     if (waiting.has(idOf({ incident, state }))) return;
+    if (parts.isMuted?.(target)) return engine.noteTold(incident, state);
     // Without notifiers, keep an opening for a notifier that is added later, but drop a closing.
     if (channels.size === 0) return state === 'closed' ? engine.noteTold(incident, state) : undefined;
     const clean = await redact(target, detail).catch(() => 'the notification failed');

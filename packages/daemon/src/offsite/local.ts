@@ -117,7 +117,7 @@ export class LocalBackups {
     let outcome: Outcome<unknown> = ok(null);
     for (const target of targets) {
       const binding = fleet.bindings.get(target)?.binding;
-      if (binding !== undefined && localOrigin(binding) === null) continue;
+      if (binding !== undefined && (localOrigin(binding) === null || binding.preview_of)) continue;
       const file = bundleOf(directories.state, target);
       wanted.add(basename(file));
       const served = await builtLast(store, target);

@@ -19,7 +19,7 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
 export function isCovered(fleet: Fleet, target: string): boolean {
   const binding = fleet.bindings.get(target)?.binding;
   if (fleet.offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
-  if (backupOfServer(binding) === 'store') return false;
+  if (backupOfServer(binding) === 'store' || binding.preview_of !== undefined) return false;
   const { state } = snapshotTaker(fleet, target) ?? binding;
   return machineOfFiles(binding) === MACHINE || state?.backup_schedule !== undefined;
 }
@@ -42,6 +42,7 @@ export const fileKeyPath = (state: string, target: string): string => join(state
 /** Lists what a recovery would need that is not in the bucket, apart from installed programs. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {
+    if (binding.preview_of !== undefined) return [];
     if (backupOfServer(binding) === 'store')
       return storesIn(fleet, target).length > 0 ? [] : [`the data of ${target}: no service has a store in it`];
     const isExcluded = fleet.offsite?.exclude.includes(target) === true;

@@ -105,6 +105,12 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/batches': ({ body }) =>
     isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
   'POST /v1/batches/:id/cancel': 'operate',
+  // The list has the previews' password.
+  'GET /v1/targets/:target/previews': ofPath,
+  // Only an operator decides that a fork's commit may run.
+  'POST /v1/targets/:target/previews': only('action branch pull commit reason', (asked) =>
+    'commit' in asked.body ? 'operate' : ofPath(asked),
+  ),
   'GET /v1/targets/:target/domains': 'view',
   // These strict bodies hold only names, flags and a login. Both decide who reaches a service.
   'POST /v1/targets/:target/domains': 'operate',

@@ -17,6 +17,23 @@ export const settingsErrors = entries({
     reason: 'Another service or the dashboard has the domain.',
     remedy: 'Choose another name, or remove it there first.',
   }),
+  'previews-not-allowed': userFinal({
+    reason: 'The binding allows no previews.',
+    remedy: 'Add `[previews]` with a `domain` to it.',
+  }),
+  'preview-unknown': userFinal({ reason: 'The branch has no preview.', remedy: 'Run idunn preview list.' }),
+  'preview-limit': userFinal({
+    reason: 'There is no room for another preview.',
+    remedy: 'Remove one with idunn preview down, or raise previews.max.',
+  }),
+  'preview-name-taken': userFinal({
+    reason: 'Something else has a name that the preview needs.',
+    remedy: 'Rename the branch, or remove what has the name.',
+  }),
+  'preview-domain-shared': userFinal({
+    reason: 'Browsers could give production’s cookies to a preview.',
+    remedy: 'Give previews another registered domain. If you trust every branch, set same_site = true in [previews].',
+  }),
   'request-password-needed': userFinal({
     reason: 'This site needs a user name and a password.',
     remedy: 'Load the page again, and enter those that its owner gave you.',

@@ -2,6 +2,7 @@ import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
+import { PULL_REF } from '../configuration/fields.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { OWN_NODE } from '../model/graph.ts';
 import { serverStoreOf } from '../model/traits.ts';
@@ -66,6 +67,10 @@ function checkSelection(document: Document, { source }: Sections<BindingShape>):
     faults.push(
       faultAt(document, ['source', 'commit'], 'missing-field', message, document.place(['source', 'selection'])),
     );
+  }
+  if (!pinned && PULL_REF.test(source.ref)) {
+    const message = 'source.ref: a pull request may come from a fork, so it needs selection = "pinned-object"';
+    faults.push(faultAt(document, ['source', 'ref'], 'invalid-value', message));
   }
   if (!pinned && source.commit !== undefined) {
     const message = 'source.commit: only selection "pinned-object" has a commit';

@@ -97,7 +97,13 @@ export const objectId = z
 export const ref = z
   .string()
   .max(255)
-  .refine(isQualifiedRef, 'a full ref such as refs/heads/main, as git check-ref-format accepts it');
+  .refine(
+    (name) => isQualifiedRef(name) || PULL_REF.test(name),
+    'a full ref such as refs/heads/main, as git check-ref-format accepts it',
+  );
+
+/** Where forges keep the head of a pull request, which may come from a fork. */
+export const PULL_REF = /^refs\/(?:pull|merge-requests)\/\d+\/head$/;
 
 export function isQualifiedRef(name: string): boolean {
   return (

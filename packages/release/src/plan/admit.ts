@@ -32,7 +32,8 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
     faults.push(better === undefined ? fault : { ...fault, remedy: better });
   };
 
-  if (recipe.target !== binding.target) {
+  // A preview deploys production's recipe under a name of its own.
+  if (recipe.target !== binding.target && binding.preview_of === undefined) {
     not(
       ['target'],
       ['target'],

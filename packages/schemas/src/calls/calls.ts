@@ -69,6 +69,15 @@ const deployments = {
   listDomains: get('/v1/targets/:target/domains', 'The domains, with DNS records and certificates', 'domainList'),
   changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
   setPassword: post('/v1/targets/:target/password', 'Set the visitors’ password', 'setPasswordRequest', 'routeChange'),
+  listPreviews: get('/v1/targets/:target/previews', 'The previews; with after, once they change', 'previewList', {
+    query: 'previewsQuery',
+  }),
+  changePreview: post(
+    '/v1/targets/:target/previews',
+    'Deploy, reset or remove a preview',
+    'changePreviewRequest',
+    'previewChanged',
+  ),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

@@ -94,6 +94,8 @@ export const graphQuery = z.object({ subject: text });
 
 export const batchQuery = z.object({ after: text });
 
+export const previewsQuery = z.object({ after: text });
+
 export const artifactQuery = z.object({ bytes: text });
 
 export const secretsQuery = z.object({ target: text });

@@ -126,7 +126,7 @@ export const withdrawn = (origin: string): Outcome<never> =>
   refused(refusal('work-aborted', `Reading ${origin} was withdrawn.`));
 
 /** The refusal for an origin that could not be read. Names the path that blocks the reader, if there is one. */
-async function unread(
+export async function unread(
   git: Git,
   origin: string,
   { repository, opening }: Way,

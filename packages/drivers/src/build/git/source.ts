@@ -27,6 +27,7 @@ import { Checkout } from './checkout.ts';
 import { transportOf } from './command.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
+import { type HeadsRequest, listHeads } from './heads.ts';
 import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
 import { type CommitView, type LookRequest, lookAt } from './look.ts';
 import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
@@ -74,6 +75,7 @@ export interface GitSource extends SourcePort, PushPort {
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
   /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
   look<T>(asked: LookRequest, use: (view: CommitView) => Promise<T>, signal: AbortSignal): Promise<Outcome<T>>;
+  heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
   /** The recipe of a plan from the object caches, or `null` if they lack it. Fetches nothing, and repairs no cache. */
@@ -331,6 +333,8 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       return now.ok ? ok(now.value.git.reader) : now;
     },
     readable: (origin, signal) => opened(origin, signal, ({ git }) => readable(git, origin, signal)),
+    heads: (request, signal) =>
+      opened(request.origin, signal, ({ git }) => listHeads(git, request, options.privateOrigins, signal)),
     bundle: (target, file, signal) =>
       opened<'written' | 'absent'>(target, signal, async ({ git, directoryOf }) => {
         const directory = directoryOf(target);

@@ -14,7 +14,7 @@ const LINES_SEARCHED = 15;
 
 /** What is live, since when and where, and the buttons that change it. */
 export function Heading({ status, version }: TabProps) {
-  const { target, admitted, static: site, commitSubject, machine, partOf, isImage } = status;
+  const { target, admitted, static: site, commitSubject, machine, partOf, previewOf, isImage } = status;
   const [revision, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
   // The status has only the time of the last change, which may be one of settings.
   const { entries, refusal } = useTimeline(target, version, LINES_SEARCHED);
@@ -30,6 +30,7 @@ export function Heading({ status, version }: TabProps) {
             <Address status={status} />
           </span>
           {machine && <Link href="/machines">on {machine.name}</Link>}
+          {previewOf && <Link href={serviceLink(previewOf, { tab: 'previews' })}>preview of {previewOf}</Link>}
           {partOf && <Link href={serviceLink(partOf)}>part of {partOf}</Link>}
         </div>
         {revision && since && (

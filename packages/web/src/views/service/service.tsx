@@ -16,6 +16,7 @@ const TABS = [
   { name: 'variables', title: 'Variables', View: lazy(() => import('../variables/variables.tsx')) },
   { name: 'domains', title: 'Domains & password', View: lazy(() => import('../domains/domains.tsx')) },
   { name: 'backups', title: 'Backups', View: lazy(() => import('../backups/backups.tsx')) },
+  { name: 'previews', title: 'Previews', View: lazy(() => import('../previews/previews.tsx')) },
   { name: 'details', title: 'Details', View: lazy(() => import('./details.tsx')) },
 ] as const;
 
@@ -40,12 +41,15 @@ export default function Service() {
 
 /** The tabs that would be empty for this service. What it has is known only while it is up. */
 function emptyTabs(status: TargetStatus, mayChange: boolean): Readonly<Record<string, boolean>> {
-  const { admitted, static: site, lease, parts, url } = status;
+  const { admitted, static: site, lease, parts, url, previewOf } = status;
   const hasData = lease !== null || serverStoreOf(status) !== undefined || parts !== undefined;
   return {
     log: !mayChange,
-    variables: site !== null || !mayChange,
-    domains: admitted !== null && (status.route === null || url?.startsWith('tcp') === true),
+    // Idunn writes a preview's binding anew at each push.
+    variables: site !== null || !mayChange || previewOf !== undefined,
+    domains:
+      previewOf !== undefined || (admitted !== null && (status.route === null || url?.startsWith('tcp') === true)),
+    previews: status.allowsPreviews !== true || !mayChange,
     backups: site !== null || (status.health === 'healthy' && !hasData),
   };
 }

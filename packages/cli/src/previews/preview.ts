@@ -1,0 +1,76 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { Answer, ChangePreviewRequest, PreviewList } from '@idunn/client';
+import { type CommonOptions, type Context, refuse, show } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { type FollowOptions, followTransaction, GIVE_UP_MS } from '../follow/follow.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { inFleet } from '../secrets/secret.ts';
+import { renderPreview, renderPreviews } from './render.ts';
+
+const RETRY_MS = 500;
+
+export async function branchHere({ directory }: Environment): Promise<string | null> {
+  const asked = promisify(execFile)('git', ['symbolic-ref', '--quiet', 'HEAD'], { cwd: directory });
+  return asked.then(({ stdout }) => stdout.replace(/\n$/, '')).catch(() => null);
+}
+
+export const listPreviews = (environment: Environment, service: string, options: CommonOptions): Promise<number> =>
+  inFleet(environment, options, (context) =>
+    show(context, context.client.previews(service), (list) => renderPreviews(list, context.style)),
+  );
+
+export const changePreview = (
+  environment: Environment,
+  service: string,
+  request: ChangePreviewRequest,
+  options: CommonOptions & FollowOptions,
+): Promise<number> =>
+  inFleet(environment, options, async (context) => {
+    const { client, json, style } = context;
+    const changed = await client.changePreview(service, {
+      ...request,
+      ...(options.reason && { reason: options.reason }),
+    });
+    if (!changed.ok) return refuse(environment, json, changed.refusal);
+    const name = changed.value.preview;
+    const listed = options.detach ? await client.previews(service) : await follow(context, service, name, options);
+    if (!listed.ok) return refuse(environment, json, listed.refusal);
+    const preview = listed.value.previews.find(({ target }) => target === name);
+    if (json) printJson(environment, { ...listed.value, previews: preview ? [preview] : [] });
+    else printLines(environment.out, preview ? renderPreview(preview, listed.value, style) : [`Removed ${name}.`]);
+    if (preview === undefined) return request.action === 'down' ? EXIT.done : EXIT.aborted;
+    return preview.failure ? EXIT.failed : /^(?:deploying|removing)$/.test(preview.state) ? EXIT.going : EXIT.done;
+  });
+
+/** Prints each step, and each deployment as `idunn up` does, until the preview has settled or the user interrupts. */
+async function follow(context: Context, service: string, name: string, options: FollowOptions) {
+  const { client, environment, json, style } = context;
+  const shown = new Set<string>();
+  let [after, heardMs]: [string | undefined, number] = [undefined, environment.nowMs()];
+  for (;;) {
+    const listed: Answer<PreviewList> = await client.previews(service, after);
+    // The daemon may be restarting, and the next one goes on.
+    if (!listed.ok && listed.refusal.code.startsWith('daemon-') && environment.nowMs() - heardMs < GIVE_UP_MS) {
+      await new Promise<void>((resolve) => environment.after(RETRY_MS, resolve));
+      continue;
+    }
+    const preview = listed.ok ? listed.value.previews.find(({ target }) => target === name) : undefined;
+    if (!listed.ok || preview === undefined) return listed;
+    const { step, deployment, state } = preview;
+    const isBusy = state === 'deploying' || state === 'removing';
+    // The first answer may still name the deployment of an earlier push.
+    if (after === undefined && deployment !== null) shown.add(deployment.transaction);
+    [after, heardMs] = [listed.value.version, environment.nowMs()];
+    if (step !== null && !json && !shown.has(step)) printLines(environment.out, [style.bold(printable(step))]);
+    shown.add(step ?? '');
+    if (deployment !== null && !json && !shown.has(deployment.transaction) && (isBusy || state === 'failed')) {
+      shown.add(deployment.transaction);
+      const up = { kind: 'up', target: deployment.target, ref: null, operationId: '' } as const;
+      const outcome = await followTransaction(context, { ...deployment, request: up }, { ...options, isQuiet: true });
+      if (outcome === 'waiting') return listed;
+    }
+    if (!isBusy) return listed;
+  }
+}

@@ -1,0 +1,41 @@
+import type { Preview, PreviewList } from '@idunn/client';
+import { describeMigration, describePreviewData, previewTitle } from '@idunn/client/database-words';
+import { printable } from '../render/print.ts';
+import type { Style } from '../render/style.ts';
+
+function linesOf(preview: Preview, style: Style): string[] {
+  const { url, state, commit, liveCommit, step, migration, failure, target, expiresAt } = preview;
+  const serves = liveCommit === null || liveCommit === commit ? '' : `; ${liveCommit.slice(0, 7)} still serves`;
+  const details = [
+    step,
+    failure && `${failure.reason} ${failure.remedy}`,
+    liveCommit && describePreviewData(preview),
+    migration && describeMigration(migration),
+    expiresAt && state !== 'removing' && `Without a push, it is removed on ${expiresAt.slice(0, 10)}.`,
+    liveCommit && `Its logs: idunn logs ${target}`,
+  ];
+  const shown = state === 'failed' ? style.bad(state) : state;
+  return [
+    `${style.bold(printable(previewTitle(preview)))}  ${url}  ${commit.slice(0, 7)} ${shown}${serves}`,
+    ...details.flatMap((line) => (line ? `  ${printable(line)}` : [])),
+  ];
+}
+
+const loginLines = ({ login }: PreviewList): string[] =>
+  login === null ? [] : [`Log in as ${login.user}, with the password ${printable(login.password)}`];
+
+export const renderPreview = (preview: Preview, list: PreviewList, style: Style): string[] => [
+  ...linesOf(preview, style),
+  ...preview.notes.map((note) => `  ${printable(note)}`),
+  ...(preview.liveCommit === null && preview.failure ? [] : loginLines(list)),
+];
+
+export const renderPreviews = (list: PreviewList, style: Style): string[] => [
+  ...(list.previews.length === 0 && list.max !== null
+    ? [`${list.target} has no preview. Make one: idunn preview up BRANCH`]
+    : []),
+  ...list.previews.flatMap((preview) => linesOf(preview, style)),
+  ...new Set(list.previews.flatMap(({ notes }) => notes.map(printable))),
+  ...loginLines(list),
+  ...list.warnings.map(printable),
+];

@@ -1,0 +1,72 @@
+// Where a preview serves, and why it may not serve there.
+import { urlOf } from '@idunn/authority';
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { Binding, Fleet, ListenAddress, PreviewSettings } from '@idunn/release';
+import { getDomain } from 'tldts';
+import type { FollowedRecord } from './record.ts';
+
+export const WEEK_MS = 7 * 86_400_000;
+/**
+ * In a week, Let's Encrypt issues 50 certificates for one registered domain, and 5 for one name. The rest is left for
+ * renewals and other machines. See https://letsencrypt.org/docs/rate-limits/.
+ */
+const ORDERS_LIMIT = { domain: 40, host: 4 };
+
+export interface Address {
+  readonly listen: ListenAddress;
+  readonly redirect?: ListenAddress | undefined;
+  readonly tls?: { readonly acme: true } | { readonly certificate: string; readonly key: string };
+}
+
+/** Previews share the port of the service's HTTPS route. Browsers trust `.localhost` without a certificate. */
+export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): Address {
+  const own = route?.driver === 'router' ? route : undefined;
+  if (certificate === undefined && /(?:^|\.)localhost$/.test(domain))
+    return { listen: listen ?? (own && !own.tls ? own.listen : { host: '127.0.0.1', port: 8_000 }) };
+  const tls = certificate !== undefined && key !== undefined ? { certificate, key } : ({ acme: true } as const);
+  if (own?.tls && (listen === undefined || listen.port === own.listen.port))
+    return { listen: own.listen, redirect: own.redirect, tls };
+  const at = listen ?? { host: '0.0.0.0', port: 443 };
+  return { listen: at, redirect: at.port === 443 ? { host: at.host, port: 80 } : undefined, tls };
+}
+
+export const previewUrl = (app: Binding, { listen, tls }: Address, host: string): string =>
+  urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes: app.route?.prefixes } as never);
+
+/** The registrable domain. A page can read and set cookies for all of it, and browsers treat it as one site. */
+const siteOf = (name: string): string => getDomain(name.replace(/^\*\./, 'x.'), { allowPrivateDomains: true }) ?? name;
+
+/** No proxy can keep a cookie from a page's scripts, so only another site keeps production's from a branch. */
+export function whySameSite({ bindings }: Pick<Fleet, 'bindings'>, settings: PreviewSettings): Refusal | null {
+  const site = siteOf(`x.${settings.domain}`);
+  const names = [...bindings.values()].flatMap(({ binding }) =>
+    binding.preview_of ? [] : (binding.route?.names ?? []),
+  );
+  const name = settings.same_site ? undefined : names.find((one) => siteOf(one) === site);
+  if (name === undefined) return null;
+  const reason = `${settings.domain} and ${name} are one site to a browser, so a branch could get cookies of ${name}.`;
+  return refusal('preview-domain-shared', reason);
+}
+
+export function whyNoCertificate(
+  { acme }: Pick<Fleet, 'acme'>,
+  host: string,
+  orders: FollowedRecord['orders'],
+  nowMs: number,
+): Refusal | null {
+  const files = 'name the files of a wildcard certificate in previews.certificate and previews.key';
+  if (acme === undefined) {
+    const remedy = `Run idunn domain add with --agree-to-terms once, or ${files}.`;
+    return refusal('acme-not-configured', 'A preview needs a certificate, and the fleet has no authority.', { remedy });
+  }
+  if (!/(?:^|\.)letsencrypt\.org$/.test(URL.parse(acme.directory)?.hostname ?? '')) return null;
+  const recent = orders.filter((one) => nowMs - one.atMs < WEEK_MS && siteOf(one.host) === siteOf(host));
+  const same = recent.filter((one) => one.host === host);
+  const counted = same.length >= ORDERS_LIMIT.host ? same : recent.length >= ORDERS_LIMIT.domain ? recent : [];
+  if (counted.length === 0) return null;
+  const until = new Date(Math.min(...counted.map(({ atMs }) => atMs)) + WEEK_MS).toISOString();
+  const reason = `Previews have had ${counted.length} certificates for ${counted === same ? host : siteOf(host)} this week.`;
+  return refusal('preview-limit', `${reason} Let’s Encrypt would soon refuse more.`, {
+    remedy: `Wait until ${until}, or ${files}.`,
+  });
+}

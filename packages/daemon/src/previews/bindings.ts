@@ -1,0 +1,218 @@
+// Generates a preview's bindings from production's. Only the keys that are named here are carried over, so a grant
+// that bindings get later does not reach a branch by itself (I11).
+import { serverBinding } from '@idunn/init';
+import { type Outcome, ok, parseServer, SERVERS } from '@idunn/kernel';
+import {
+  type Binding,
+  type BindingDocument,
+  isFromGit,
+  isStaticBinding,
+  type PreviewSettings,
+  parseBinding,
+  serverStoreOf,
+} from '@idunn/release';
+import { parse, stringify } from 'smol-toml';
+import { followedVariables } from '../domains/host-variables.ts';
+import { settingOf } from '../variables/settings.ts';
+import type { Member } from './record.ts';
+import { previewVariables, type SecretSource } from './variables.ts';
+
+type Table = Readonly<Record<string, unknown>>;
+
+export interface PreviewOrder {
+  readonly app: BindingDocument;
+  readonly settings: PreviewSettings;
+  readonly bindings: ReadonlyMap<string, BindingDocument>;
+  /** The app is the first. */
+  readonly members: readonly Member[];
+  /** The keys of `[source]` that choose the commit. */
+  readonly source: Table;
+  /** The keys of `[route]` that say where and for whom the app serves. */
+  readonly route: Table;
+}
+
+export interface GeneratedBinding {
+  readonly member: Member;
+  readonly bound: BindingDocument;
+  /** It is built from the app's branch. */
+  readonly sharesSource: boolean;
+  readonly secrets: Readonly<Record<string, SecretSource>>;
+  readonly random: readonly string[];
+  readonly missing: readonly string[];
+}
+
+const HEADER = '# Idunn writes this file at each push, and deletes it with its preview. Change [previews] of';
+const SAME = 'schema tools capabilities network interpreter operator_slot deadlines continuity rollout';
+const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
+  outside_links colliding_names`;
+const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
+const OF_STATE = 'own_database overlap transition irreversible_cut require_undo backup_in_parts';
+const OF_ROUTE = 'protocol prefixes strip_prefix proxy_protocol trusted_proxies idle_ms limits';
+
+const pick = (table: unknown, keys: string): Table =>
+  Object.fromEntries(Object.entries(Object(table)).filter(([key]) => keys.split(/\s+/).includes(key)));
+const mapValues = <T>(table: Readonly<Record<string, T>>, map: (value: T, key: string) => unknown): Table =>
+  Object.fromEntries(Object.entries(table).map(([key, value]) => [key, map(value, key)]));
+const unlessEmpty = (table: Table): Table | undefined =>
+  Object.values(table).some((one) => one !== undefined) ? table : undefined;
+
+export const sharesSource = ({ source }: Binding, { source: own }: Binding): boolean =>
+  isFromGit(source) && source.origin === own.origin && source.ref === own.ref;
+
+/** The bindings of the members that production still has, each after those that it links to. */
+export function previewBindings(order: PreviewOrder, fileOf: (target: string) => string): Outcome<GeneratedBinding[]> {
+  const generated: GeneratedBinding[] = [];
+  for (const member of order.members) {
+    const file = fileOf(member.target);
+    const from = member.from === null ? standIn(order, member, file) : order.bindings.get(member.from);
+    if (from === undefined) continue;
+    const { table, ...rest } = copyOf(order, member, from);
+    const parsed = (value: Table) =>
+      parseBinding(`${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`, file);
+    const first = parsed(table);
+    if (!first.ok) return first;
+    const environment = unlessEmpty(followedVariables(from, first.value));
+    const bound = from === order.app ? parsed({ ...table, environment }) : first;
+    if (!bound.ok) return bound;
+    generated.push({ ...rest, member, bound: bound.value });
+  }
+  return ok(providersFirst(generated));
+}
+
+function standIn({ members }: PreviewOrder, { target, server, root, port }: Member, file: string) {
+  const [named, app] = [parseServer(server ?? ''), members[0]?.from ?? ''];
+  const parsed = named && parseBinding(serverBinding({ ...named, app, target, stateRoot: root, port }).text, file);
+  return parsed?.ok ? parsed.value : undefined;
+}
+
+/** One of production's bindings, while it is copied. */
+interface Original {
+  readonly binding: Binding;
+  /** The file's own values, without defaults. */
+  readonly written: Table;
+  /** Collects the secrets that the copy names. */
+  readonly secrets: Record<string, SecretSource>;
+}
+
+function copyOf(order: PreviewOrder, member: Member, { binding, document }: BindingDocument) {
+  const [app, written] = [order.app.binding, parse(document.text)];
+  const [original, isOwn] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
+  const { source, registry, runner } = buildTables(original, order.settings);
+  const { tables, random, missing } = processTables(original, order, member);
+  const table = {
+    ...pick(written, SAME),
+    target: member.target,
+    preview_of: app.target,
+    part_of: binding === app ? undefined : order.members[0]?.target,
+    tenant: app.tenant,
+    ...{ source: { ...source, ...(isOwn && order.source) }, registry, runner },
+    retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
+    route: binding.route && {
+      ...pick(written['route'], OF_ROUTE),
+      ...(binding === app ? order.route : { listen: { port: member.port } }),
+    },
+    ...(isStaticBinding(binding) ? { workload: pick(binding.workload, 'driver') } : tables),
+  };
+  return { table, secrets: original.secrets, random, missing, sharesSource: isOwn };
+}
+
+function buildTables({ binding, written, secrets }: Original, { environment }: PreviewSettings) {
+  /** It gets no `[secret]` table, so no recipe can ask for it. */
+  function copied(kind: 'access' | 'shared', { secret }: { readonly secret: string }): Table {
+    const name = `${kind}.${secret}`.slice(0, 100);
+    secrets[name] = { kind, secret };
+    return { secret: name };
+  }
+  const access = ({ token, deploy_key: key }: Pick<Binding['source'], 'token' | 'deploy_key'>): Table => ({
+    token: token && copied('access', token),
+    deploy_key: key && copied('access', key),
+  });
+  const runner = mapValues(binding.runner, (one, name) => ({
+    ...pick(Object(written['runner'])[name], OF_RUNNER),
+    environment: mapValues(one.environment, (value, variable) => {
+      const given = settingOf(Object.hasOwn(environment, variable) ? (environment[variable] ?? null) : null);
+      if (given?.kind === 'secret') return copied('shared', { secret: given.value });
+      // A wrong token would fail a download that works without one.
+      return given?.value ?? (typeof value === 'string' ? value : '');
+    }),
+  }));
+  const submodule = binding.source.submodule.map((one) => ({ ...one, ...access(one) }));
+  return {
+    source: { ...pick(written['source'], OF_SOURCE), ...access(binding.source), ...(submodule[0] && { submodule }) },
+    registry: binding.registry && { ...binding.registry, token: copied('access', binding.registry.token) },
+    runner: unlessEmpty(runner),
+  };
+}
+
+function processTables({ binding, written, secrets }: Original, order: PreviewOrder, member: Member) {
+  const [{ app, settings, members }, isServer] = [order, binding.source.server !== undefined];
+  const copyOfService = (target: string): string | undefined => members.find(({ from }) => from === target)?.target;
+  const database = binding === app.binding ? databaseOf(binding, members) : null;
+  const links = Object.entries(binding.link ?? {}).flatMap(([name, link]) => {
+    const service = copyOfService(link.service);
+    return service === undefined ? [] : [[name, { ...link, service }] as const];
+  });
+  const link = { ...database?.link, ...Object.fromEntries(links) };
+  // A server's other variables follow from `source.server`.
+  const own = isServer ? (Object(written['environment']) as Binding['environment']) : binding.environment;
+  const overrides = Object.entries(settings.environment).filter(
+    ([name]) => sharesSource(binding, app.binding) || Object.hasOwn(own, name),
+  );
+  const variables = previewVariables(own, binding, Object.keys(link), Object.fromEntries(overrides));
+  Object.assign(secrets, variables.secrets);
+  const secret = mapValues(binding.secret, (table, name) => {
+    const server = table.server && copyOfService(table.server);
+    if (server || table.generate) return server ? { server } : { stored: true, generate: true };
+    secrets[name] = { kind: 'stand-in', secret: name };
+    return { stored: true };
+  });
+  const { driver, network, container_root: root, single_process } = binding.workload;
+  const store = serverStoreOf(binding.state);
+  const tables = {
+    workload: {
+      ...(driver === 'container' && { driver, network: network && 'bridge', container_root: root && 'mapped' }),
+      ...(!isServer && { single_process, workers: settings.workers }),
+      user: member.user,
+    },
+    state: binding.state && {
+      ...pick(written['state'], OF_STATE),
+      ...(store && { [store.kind]: { secret: store.secret } }),
+      root: member.root,
+    },
+    environment: unlessEmpty(variables.environment),
+    secret: unlessEmpty({ ...secret, ...database?.secret }),
+    link: unlessEmpty(link),
+    credential: binding.credential?.map((one) => ({
+      ...one,
+      targets: one.targets.flatMap((to) => copyOfService(to) ?? []),
+    })),
+    endpoint: binding.endpoint && {},
+    limits: unlessEmpty({ ...Object(written['limits']), ...(!isServer && pick(settings, 'memory_bytes cpu_millis')) }),
+    // Production's requests are not for a branch to see.
+    rehearsal: isServer ? undefined : { ...pick(written['rehearsal'], 'timeout_ms copy_limit_bytes'), replay: 'off' },
+  };
+  return { ...variables, tables };
+}
+
+/** The lines that lead to the server which stands in for a hosted database. `null` if there is none. */
+function databaseOf({ state }: Binding, members: readonly Member[]): { link: Table; secret: Table } | null {
+  const [store, member] = [serverStoreOf(state), members.find(({ from }) => from === null)];
+  const { kind } = parseServer(member?.server ?? '') ?? {};
+  if (store === undefined || member === undefined || kind === undefined) return null;
+  const link = { [kind]: { service: member.target, port: SERVERS[kind].port } };
+  return { link, secret: { [store.secret]: { server: member.target } } };
+}
+
+function providersFirst(all: readonly GeneratedBinding[]): GeneratedBinding[] {
+  const [visited, sorted] = [new Set<string>(), [] as GeneratedBinding[]];
+  function visit(target: string): void {
+    const one = all.find(({ member }) => member.target === target);
+    if (one === undefined || visited.has(target)) return;
+    visited.add(target);
+    for (const { service, wait = true } of Object.values(one.bound.binding.link ?? {})) if (wait) visit(service);
+    sorted.push(one);
+  }
+  const isServer = ({ bound }: GeneratedBinding): boolean => bound.binding.source.server !== undefined;
+  for (const { member } of [...all.filter(isServer), ...all]) visit(member.target);
+  return sorted;
+}

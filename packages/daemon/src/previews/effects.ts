@@ -1,0 +1,171 @@
+// What the steps of a preview do on the machine. Each deployment and removal is an ordinary command of the engine.
+import type { Command } from '@idunn/authority';
+import { backupDirectory } from '@idunn/host';
+import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { checkCommand } from '../api/ending-routes.ts';
+import { removeCertificates } from '../certificates/removal.ts';
+import { migrationOf } from '../forge/migration.ts';
+import { resultOf } from '../new-service/add.ts';
+import type { GeneratedBinding } from './bindings.ts';
+import { copyData, seedData } from './data.ts';
+import type { PreviewDeps } from './deps.ts';
+import { grant, type Production, revoke } from './grant.ts';
+import type { Effects, Journal } from './lifecycle.ts';
+import { chooseMembers } from './members.ts';
+import { branchOf, titleOf } from './names.ts';
+import type { PreviewRecord } from './record.ts';
+
+export interface Work {
+  readonly deps: PreviewDeps;
+  readonly journal: Journal;
+  /** Aborts when the preview is to be removed or reset. */
+  readonly signal: AbortSignal;
+  progress(text: string): void;
+  production(): Promise<Outcome<Production>>;
+  usedPorts(): readonly number[];
+}
+
+export function effectsOf(work: Work): Effects {
+  const { deps, signal, progress } = work;
+  const withProduction = async <T>(use: (production: Production) => Promise<Outcome<T>>): Promise<Outcome<T>> => {
+    const production = await work.production();
+    return production.ok ? use(production.value) : production;
+  };
+  return {
+    newOperationId: () => newOperationId(deps),
+    members: (record) =>
+      withProduction(({ app, settings }) =>
+        chooseMembers(deps, record, { app: app.binding, settings, usedPorts: work.usedPorts() }),
+      ),
+    fill: (record) => withProduction((production) => fill(work, record, production)),
+    deploy: (record, id) => withProduction((production) => deploy(work, record, production, id)),
+    seed: ({ name: into, wish: { by } }, begin) =>
+      withProduction(async ({ settings: { seed: argv } }) => {
+        if (argv === undefined) return ok('no seed');
+        await begin();
+        progress('Running the seed command');
+        return awake(deps, into, () => seedData(deps, { into, argv, by, signal, progress }));
+      }),
+    clear: (record) => clear(work, record),
+  };
+}
+
+const newOperationId = ({ context: { machine } }: PreviewDeps): string => risingId(machine.ids, machine.clock, 'op');
+
+async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  const woken = await parts.sleep.keepAwake(target);
+  // A commit that cannot wake must not keep the next one from replacing it.
+  using _ = woken.ok ? woken.value : null;
+  return await use();
+}
+
+/** The copy starts on production's commit, so that the branch's migration runs as it later will in production. */
+async function fill(work: Work, record: PreviewRecord, production: Production) {
+  const [{ deps, signal, progress }, { settings, app }] = [work, production];
+  if (settings.data !== 'copy' || app.binding.state === undefined) return ok(null);
+  const generated = await grant(deps, record, production, {});
+  if (!generated.ok) return generated;
+  const at = generated.value.findIndex(({ member }) => member.target === record.name);
+  return awake(deps, record.name, async () => {
+    for (const part of generated.value.slice(0, at)) {
+      const live = part.sharesSource ? await deps.parts.engine.target(part.member.from ?? '') : null;
+      const started = await up(work, record, part, live?.admitted?.revision ?? null);
+      if (!started.ok) return started;
+    }
+    const order = { from: record.service, into: record.name, settings, by: record.wish.by, signal, progress };
+    const copied = await copyData(deps, order);
+    if (!copied.ok) return copied;
+    const { commit, takenAt } = copied.value;
+    const started = await up(work, record, generated.value[at] as GeneratedBinding, commit);
+    return started.ok
+      ? ok({ takenAt, isScrubbed: settings.scrub !== false || settings.neutralise.length > 0 })
+      : started;
+  });
+}
+
+async function deploy(work: Work, record: PreviewRecord, production: Production, operationId: string) {
+  const [{ deps, journal }, { ref, name, wish }] = [work, record];
+  // The ref of a pull request may lead to a fork, so its binding admits the one commit that the operator named.
+  const pinned = branchOf(ref) === null && { selection: 'pinned-object', commit: wish.commit };
+  const generated = await grant(deps, record, production, { ref, ...pinned });
+  if (!generated.ok) return generated;
+  await journal.write({ notes: notesOn(generated.value) });
+  return awake(deps, name, async () => {
+    let transaction = '';
+    for (const one of generated.value) {
+      const isApp = one.member.target === name;
+      const started = await up(work, record, one, one.sharesSource ? wish.commit : null, isApp ? operationId : null);
+      if (!started.ok) return started;
+      if (isApp) transaction = started.value;
+    }
+    return ok(await migrationOf(deps.parts, transaction));
+  });
+}
+
+function notesOn(generated: readonly GeneratedBinding[]): string[] {
+  const named = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
+  return [
+    named('random') && `These have random values in place of production’s: ${named('random')}.`,
+    named('missing') && `These have no value until you give them one in [previews.environment]: ${named('missing')}.`,
+  ].filter(Boolean);
+}
+
+async function up(
+  work: Work,
+  { ref: branch, wish, service }: PreviewRecord,
+  { member: { target, from }, bound }: GeneratedBinding,
+  ref: string | null,
+  operationId: string | null = null,
+): Promise<Outcome<string>> {
+  const what = ref === null ? `its own ${bound.binding.source.server ?? from}` : `${ref.slice(0, 7)} of ${from}`;
+  work.progress(
+    bound.binding.source.ref === branch || ref === null ? `Deploying ${what}` : `Starting the copy on ${what}`,
+  );
+  const by = { ...wish.by, reason: `the preview of ${titleOf(branch)} of ${service}` };
+  const command = { kind: 'up', target, ref, ...by } as const;
+  const first = await run(work, { ...command, operationId: operationId ?? newOperationId(work.deps) });
+  const isForgotten = !first.ok && first.refusal.code === 'operation-unknown';
+  return isForgotten ? run(work, { ...command, operationId: newOperationId(work.deps) }) : first;
+}
+
+/** Submits a command, and returns its transaction once that has succeeded. */
+async function run({ deps, journal, signal }: Work, command: Command): Promise<Outcome<string>> {
+  const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
+  if (signal.aborted && kind === 'up')
+    return refused(refusal('work-aborted', 'The preview is being removed or reset.'));
+  const checked = await checkCommand(parts, command, ok('known'));
+  const receipt = checked.ok ? await parts.engine.submit(command) : checked;
+  if (!receipt.ok) return receipt;
+  const { transaction } = receipt.value;
+  const cancel = (): void =>
+    void parts.engine.submit({ kind: 'cancel', transaction, actor, tenant, operationId: newOperationId(deps) });
+  if (kind === 'up') await journal.write({ deployment: { target, transaction } });
+  if (kind === 'up' && signal.aborted) cancel();
+  else if (kind === 'up') signal.addEventListener('abort', cancel);
+  const result = await resultOf(parts.engine, transaction).finally(() => signal.removeEventListener('abort', cancel));
+  if (/^(?:admitted|unchanged|done)$/.test(result?.outcome ?? '')) return ok(transaction);
+  return refused(result?.refusal ?? refusal('daemon-failed', `${kind} of ${target} ended as ${result?.outcome}.`));
+}
+
+/** The app goes first, and the servers last, because a service's database is dropped through its server. */
+async function clear(work: Work, { name, wish, progress: { members } }: PreviewRecord): Promise<Outcome<unknown>> {
+  const { context, drivers, parts } = work.deps;
+  work.progress('Removing its services and data');
+  const { bindings } = (await context.fleet.read()).fleet;
+  const isServer = (target: string): number => Number(bindings.get(target)?.binding.source.server !== undefined);
+  return awake(work.deps, name, async () => {
+    for (const member of members.toSorted((one, other) => isServer(one.target) - isServer(other.target))) {
+      const { target } = member;
+      const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps) } as const;
+      const removed = (await parts.engine.target(target)) && (await run(work, { ...command, ...wish.by }));
+      if (removed?.ok === false) return removed;
+      await removeTree(backupDirectory(context.directories, { target }));
+      await revoke(work.deps, member, wish.by);
+      await context.fleet.read();
+    }
+    if (wish.isRemoved)
+      await removeCertificates(context.store, drivers.hosts.local.certificates, name, context.machine.name);
+    return ok('cleared');
+  });
+}

@@ -1,0 +1,106 @@
+// Writes a preview's bindings with their users, directories and secrets, and deletes them again.
+import { execFile } from 'node:child_process';
+import { createHmac, randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { promisify } from 'node:util';
+import type { Requester } from '@idunn/authority';
+import { loginDigest, loginHash } from '@idunn/drivers';
+import { type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { accountOf, type BindingDocument, isStaticBinding, type PreviewSettings, sourceOf } from '@idunn/release';
+import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
+import { addressOf } from './address.ts';
+import { type GeneratedBinding, previewBindings } from './bindings.ts';
+import type { PreviewDeps } from './deps.ts';
+import { bindingFileOf } from './members.ts';
+import type { Member, PreviewRecord } from './record.ts';
+import type { SecretSource } from './variables.ts';
+
+const PASSWORD = 'previews.password';
+const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
+
+export interface Production {
+  readonly app: BindingDocument;
+  readonly settings: PreviewSettings;
+}
+
+/** The login of all previews of a service. It is a stored secret of the service, which the operator may set. */
+export async function loginOf({ context: { secrets } }: PreviewDeps, service: string) {
+  const added = await secrets.add(
+    service,
+    [{ name: PASSWORD, bytes: Buffer.from(randomBytes(12).toString('hex')) }],
+    IDUNN,
+  );
+  const read = added.ok ? await secrets.read(service, PASSWORD) : added;
+  return read.ok ? ok({ user: 'preview', password: read.value.toString().trim() }) : read;
+}
+
+/** `source` has the keys that choose the commit. Safe to repeat. */
+export async function grant(
+  deps: PreviewDeps,
+  record: PreviewRecord,
+  production: Production,
+  source: Readonly<Record<string, string>>,
+): Promise<Outcome<readonly GeneratedBinding[]>> {
+  const [{ context }, { app, settings }, { host, salt, progress, wish }] = [deps, production, record];
+  const login = await loginOf(deps, record.service);
+  if (!login.ok) return login;
+  const { user, password } = login.value;
+  const route = {
+    ...addressOf(app.binding, settings),
+    names: [host],
+    password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), digest(salt, PASSWORD).slice(0, 32)) },
+    sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
+  };
+  const { bindings } = context.fleet.last.fleet;
+  const order = { ...production, bindings, members: progress.members, source, route };
+  const generated = previewBindings(order, (target) => bindingFileOf(deps, target));
+  if (!generated.ok) return generated;
+  for (const { member, bound, secrets } of generated.value) {
+    const values = [];
+    for (const [name, from] of Object.entries(secrets)) {
+      const owner = (from.kind === 'shared' ? app : bindings.get(member.from ?? '')) ?? app;
+      const bytes = await valueOf(deps, owner, from, salt);
+      if (!bytes.ok) return bytes;
+      values.push({ name, bytes: bytes.value });
+    }
+    const stored = values.length === 0 ? null : await context.secrets.set(member.target, values, wish.by);
+    if (stored?.ok === false) return stored;
+    if (bindings.get(member.target)?.digest === bound.digest) continue;
+    const needs = {
+      target: member.target,
+      binding: { path: bound.document.file, text: bound.document.text },
+      users: isStaticBinding(bound.binding) ? [] : [member.user],
+      directories: bound.binding.state === undefined ? [] : [member.root],
+      replaces: true,
+    };
+    const granted = await grantBinding(context, needs, { digest: bound.digest }, wish.by);
+    if (!granted.ok) return granted;
+  }
+  return generated;
+}
+
+const digest = (salt: string, value: string | Buffer): string => createHmac('sha256', salt).update(value).digest('hex');
+
+async function valueOf({ drivers }: PreviewDeps, { binding }: BindingDocument, from: SecretSource, salt: string) {
+  const secret = 'secret' in from ? sourceOf(binding, from.secret) : null;
+  // A stand-in is not worth a call of the operator's password manager.
+  const read = secret && (from.kind !== 'stand-in' || !('command' in secret)) ? await drivers.readSecret(secret) : null;
+  if (from.kind !== 'stand-in' && read !== null) return read;
+  const original = read?.ok ? read.value.toString() : 'text' in from ? from.text : from.secret;
+  const value = digest(salt, original);
+  // Laravel accepts only a key of this form.
+  return ok(
+    Buffer.from(original.startsWith('base64:') ? `base64:${Buffer.from(value, 'hex').toString('base64')}` : value),
+  );
+}
+
+/** Deletes what `grant` made for a member whose service is removed. Safe to repeat. */
+export async function revoke(deps: PreviewDeps, { target, user, root }: Member, by: Requester): Promise<void> {
+  const [{ context }, file] = [deps, bindingFileOf(deps, target)];
+  await context.secrets.removeAll(target, by);
+  await removeTree(root);
+  if (existsSync(file)) await recordGrant(context, by, { kind: 'binding.deleted', subject: target, body: {} });
+  await removeTree(file);
+  if ((await accountOf(user)).kind !== 'absent') await promisify(execFile)('userdel', [user], USERADD);
+}

@@ -1,0 +1,74 @@
+// Takes the steps of one preview. The record is written before each effect, so a new daemon can take the next (I6).
+import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type Step, together } from './decide.ts';
+import { type Member, NO_PROGRESS, type PreviewRecord, type Progress } from './record.ts';
+
+export interface Effects {
+  /** The recorded members, and a free name, user, directory and port for each new one. Creates nothing. */
+  members(record: PreviewRecord): Promise<Outcome<readonly Member[]>>;
+  /** Gives a new preview its data. It runs no code of the branch. */
+  fill(record: PreviewRecord): Promise<Outcome<Progress['data']>>;
+  deploy(record: PreviewRecord, operationId: string): Promise<Outcome<Progress['migration']>>;
+  /** Calls `begin` first, if there is a seed command. */
+  seed(record: PreviewRecord, begin: () => Promise<unknown>): Promise<Outcome<unknown>>;
+  /** Removes whatever exists of the members. Safe to repeat. */
+  clear(record: PreviewRecord): Promise<Outcome<unknown>>;
+  newOperationId(): string;
+}
+
+export interface Journal {
+  /** Writes these fields durably, and returns the record with the wish that the step began with. */
+  write(change: Partial<Progress>): Promise<PreviewRecord>;
+  /** Deletes the record, unless somebody wants the preview again. */
+  forget(): Promise<void>;
+}
+
+/** A refusal of `create` or `deploy` is recorded, and ends that revision. One of `clear` is returned for a retry. */
+export async function takeStep(
+  step: Step,
+  record: PreviewRecord,
+  effects: Effects,
+  journal: Journal,
+): Promise<Outcome<unknown>> {
+  const done = await { clear, create, deploy }[step](record, effects, journal);
+  if (done.ok) return done;
+  const failure = done.refusal as Refusal & Progress['failure'];
+  await journal.write(step === 'clear' ? { failure } : { failure, revision: record.wish.revision, intent: null });
+  return step === 'clear' ? done : ok('failed');
+}
+
+async function clear(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+  const cleared = await effects.clear(await journal.write({ stage: 'partial' }));
+  if (!cleared.ok) return cleared;
+  const { revision, failure, deployment } = record.progress;
+  await journal.write({ ...NO_PROGRESS, revision, failure, deployment });
+  if (record.wish.isRemoved) await journal.forget();
+  return cleared;
+}
+
+async function create(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+  const members = await effects.members(await journal.write({ failure: null, deployment: null }));
+  if (!members.ok) return members;
+  const { resets } = record.wish;
+  const data = await effects.fill(await journal.write({ stage: 'partial', members: members.value, resets }));
+  return data.ok ? ok(await journal.write({ stage: 'filled', data: data.value })) : data;
+}
+
+async function deploy(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+  const [{ revision }, { intent: earlier, stage, migration: before, data }] = [record.wish, record.progress];
+  // The service may have got another part since the last push.
+  const members = await effects.members(record);
+  if (!members.ok) return members;
+  const intent = earlier?.revision === revision ? earlier : { revision, operationId: effects.newOperationId() };
+  const begun = await journal.write({ members: members.value, intent, failure: null });
+  const deployed = await effects.deploy(begun, intent.operationId);
+  if (!deployed.ok) return deployed;
+  if (stage === 'filled') {
+    // A seed cannot be repeated on its own half-written rows, so a crash starts the preview again.
+    const seeded = await effects.seed(begun, () => journal.write({ stage: 'partial' }));
+    if (!seeded.ok) return seeded;
+  }
+  // A migration of an empty database says nothing about production's.
+  const migration = data === null ? null : together(before, deployed.value);
+  return ok(await journal.write({ stage: 'ready', revision, intent: null, migration }));
+}

@@ -1,0 +1,114 @@
+// The previews of all services: their records, their requests one at a time, and the timers that follow branches.
+import type { Requester } from '@idunn/authority';
+import type { ChangePreviewRequest, Preview, PreviewList } from '@idunn/client';
+import { type Outcome, ok, pause, Turns } from '@idunn/kernel';
+import { addressOf, previewUrl } from './address.ts';
+import { nextStep } from './decide.ts';
+import type { PreviewDeps } from './deps.ts';
+import { loginOf } from './grant.ts';
+import { Ledger } from './ledger.ts';
+import { branchOf, pullOf } from './names.ts';
+import { FOLLOWED_KIND, followedSchema, PREVIEW_KIND, type PreviewRecord, previewSchema } from './record.ts';
+import { changePreview, lookAt, type PreviewState, previewsOf } from './requests.ts';
+import { PreviewRunner, productionOf } from './runner.ts';
+
+/** How often to look at the origin of a service that has no `source.poll`. */
+const LOOK_MS = 60_000;
+/** The longest that a list waits for a change. */
+const WAIT_MS = 20_000;
+
+export interface Previews {
+  list(service: string, after: string | undefined, signal: AbortSignal): Promise<Outcome<PreviewList>>;
+  change(service: string, request: ChangePreviewRequest, by: Requester): Promise<Outcome<string>>;
+  /** Looks at the service's origin now, and from then on regularly. */
+  look(service: string): void;
+  stop(): void;
+}
+
+export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
+  const { store, machine, fleet, log } = deps.context;
+  let [version, next] = [machine.ids.fresh('v'), new AbortController()];
+  function changed(): void {
+    next.abort();
+    [version, next] = [machine.ids.fresh('v'), new AbortController()];
+  }
+  const records = await Ledger.open(store, PREVIEW_KIND, previewSchema);
+  const followed = await Ledger.open(store, FOLLOWED_KIND, followedSchema);
+  const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, changed) };
+  const [turns, queued] = [new Turns(), new Set<string>()];
+  const [timers, warnings] = [new Map<string, () => void>(), new Map<string, readonly string[]>()];
+  let isStopped = false;
+
+  function look(service: string): void {
+    if (isStopped || queued.has(service)) return;
+    queued.add(service);
+    timers.get(service)?.();
+    const looked = turns.take(service, async () => {
+      // A hint that comes during this look asks for another.
+      queued.delete(service);
+      warnings.set(service, await lookAt(state, service));
+    });
+    void looked
+      .catch((err: unknown) => isStopped || log.error({ part: 'previews', err }, service))
+      .then(() => {
+        const binding = fleet.last.fleet.bindings.get(service)?.binding;
+        timers.get(service)?.();
+        if (isStopped || (binding && !binding.previews && previewsOf(state, service).length === 0)) return;
+        timers.set(
+          service,
+          machine.timers.after(binding?.source.poll ?? LOOK_MS, () => look(service)),
+        );
+      });
+  }
+
+  for (const { service } of records.all()) look(service);
+  return {
+    look,
+    change: (service, request, by) =>
+      turns.take(service, () => changePreview(state, service, request, by)).finally(changed),
+    async list(service, after, signal) {
+      if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, next.signal]));
+      const [seen, production, own] = [version, await productionOf(deps, service), previewsOf(state, service)];
+      const login = own.length === 0 ? null : await loginOf(deps, service);
+      const { reason, remedy } = production.ok ? {} : production.refusal;
+      return ok({
+        schema: 'idunn.previews/v1',
+        target: service,
+        version: seen,
+        max: production.ok ? production.value.settings.max : null,
+        login: login?.ok ? login.value : null,
+        previews: await Promise.all(own.map((record) => viewOf(state, record))),
+        warnings: production.ok ? (warnings.get(service) ?? []) : [`${reason} ${remedy}`],
+      });
+    },
+    stop() {
+      isStopped = true;
+      state.runner.stop();
+      changed();
+      for (const withdraw of timers.values()) withdraw();
+    },
+  };
+}
+
+async function viewOf({ context, parts, runner }: PreviewState, record: PreviewRecord): Promise<Preview> {
+  const { name, service, ref, host, wish, progress } = record;
+  const { data, migration, notes, deployment, failure } = progress;
+  const step = runner.stepOf(name);
+  const app = context.fleet.last.fleet.bindings.get(service)?.binding;
+  const { admitted, down } = (await parts.engine.target(name)) ?? {};
+  const settled = parts.sleep.isAsleep(name) ? 'asleep' : admitted ? 'live' : 'down';
+  const isStuck = step === null && failure !== null;
+  const isBusy = step !== null || nextStep(record) !== null;
+  return {
+    target: name,
+    branch: branchOf(ref),
+    pull: pullOf(ref),
+    url: app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : `https://${host}`,
+    state: isStuck ? 'failed' : wish.isRemoved ? 'removing' : isBusy ? 'deploying' : settled,
+    commit: wish.commit,
+    liveCommit: admitted?.revision ?? (settled === 'asleep' ? (down?.revision ?? null) : null),
+    expiresAt: app?.previews ? new Date(wish.atMs + app.previews.max_age).toISOString() : null,
+    ...{ data, migration, notes, step, deployment },
+    failure: isStuck ? failure : null,
+  };
+}

@@ -1,0 +1,186 @@
+// Records what operators and pushes ask for. The runner does the work.
+import { randomBytes } from 'node:crypto';
+import type { Requester } from '@idunn/authority';
+import type { ChangePreviewRequest } from '@idunn/client';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { recordGrant } from '../new-service/add.ts';
+import { addressOf, WEEK_MS, whyNoCertificate, whySameSite } from './address.ts';
+import { follow, markOf } from './decide.ts';
+import type { PreviewDeps } from './deps.ts';
+import type { Production } from './grant.ts';
+import type { Ledger } from './ledger.ts';
+import { branchOf, previewName, refOfBranch, refsOfPull, titleOf } from './names.ts';
+import { type FollowedRecord, NO_PROGRESS, type PreviewRecord } from './record.ts';
+import { type PreviewRunner, productionOf } from './runner.ts';
+
+const FETCH_MS = 60_000;
+const FOLLOWER = { actor: 'previews', tenant: 'local' };
+
+export interface PreviewState extends PreviewDeps {
+  readonly records: Ledger<PreviewRecord>;
+  readonly followed: Ledger<FollowedRecord>;
+  readonly runner: PreviewRunner;
+}
+
+export const previewsOf = ({ records }: PreviewState, service: string): PreviewRecord[] =>
+  records.all().filter((one) => one.service === service);
+
+const headsOf = ({ drivers }: PreviewState, { app: { binding } }: Production, refs: readonly string[]) =>
+  drivers.source.heads({ target: binding.target, origin: binding.source.origin, refs }, AbortSignal.timeout(FETCH_MS));
+
+const noteFollowed = ({ followed }: PreviewState, target: string, change: (now: FollowedRecord) => object) =>
+  followed.update(target, (known) => {
+    const now = known ?? { schema: 'idunn.followed-branches/v1', target, seen: null, orders: [] };
+    const next = { ...now, ...change(now) };
+    return known !== undefined && JSON.stringify(next) === JSON.stringify(known) ? known : next;
+  });
+
+/** Returns the preview's name. */
+export async function changePreview(
+  state: PreviewState,
+  service: string,
+  { action, branch = '', pull, commit }: ChangePreviewRequest,
+  by: Requester,
+): Promise<Outcome<string>> {
+  const refs = pull === undefined ? [refOfBranch(branch)] : refsOfPull(pull);
+  const own = previewsOf(state, service);
+  // The list shows both names, so a command takes both.
+  const known = own.find(({ ref }) => refs.includes(ref)) ?? own.find(({ name }) => name === branch);
+  if (known === undefined && action !== 'up') {
+    const remedy = own.length > 0 ? `Name one of: ${own.map(({ ref }) => titleOf(ref)).join(', ')}.` : 'It has none.';
+    return refused(refusal('preview-unknown', `${service} has no preview of ${titleOf(refs[0] ?? '')}.`, { remedy }));
+  }
+  if (known !== undefined && action === 'down') return ok(await remove(state, known, by));
+  const production = await productionOf(state, service);
+  if (!production.ok) return production;
+  if (known !== undefined && action === 'reset')
+    return want(state, production.value, { ref: known.ref, commit: known.wish.commit, resets: 1 }, by);
+  const wanted = known === undefined ? refs : [known.ref];
+  const heads = await headsOf(state, production.value, wanted);
+  if (!heads.ok) return heads;
+  const [ref, head] = [...heads.value].find(([one]) => wanted.includes(one)) ?? [];
+  if (ref === undefined || head === undefined) {
+    const reason = `${production.value.app.binding.source.origin} has no ${pull ? '' : 'branch '}${titleOf(refs[0] ?? '')}.`;
+    return refused(refusal('source-ref-missing', reason, { remedy: 'Check the name, and push it there first.' }));
+  }
+  // A fork's author could make another commit with the same first digits.
+  if (branchOf(ref) === null && !/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/.test(commit ?? '')) {
+    const reason = `The ${titleOf(ref)} may come from a fork, so only a commit that you name in full can run.`;
+    const remedy = `Read its code, and then add: --commit ${head}`;
+    return refused(refusal('request-invalid', reason, { remedy }));
+  }
+  return want(
+    state,
+    production.value,
+    { ref, commit: branchOf(ref) === null ? (commit ?? head) : head, resets: 0 },
+    by,
+  );
+}
+
+async function want(
+  state: PreviewState,
+  production: Production,
+  { ref, commit, resets }: { readonly ref: string; readonly commit: string; readonly resets: 0 | 1 },
+  by: Requester,
+): Promise<Outcome<string>> {
+  const [{ context, records, runner }, service] = [state, production.app.binding.target];
+  const [name, atMs] = [previewName(service, ref), context.machine.clock.wallMs()];
+  const [known, host] = [records.get(name), `${name}.${production.settings.domain}`];
+  if (known !== undefined && (known.ref !== ref || known.service !== service))
+    return refused(refusal('preview-name-taken', `${titleOf(known.ref)} has the name that ${titleOf(ref)} would get.`));
+  const isNew = known === undefined || known.wish.isRemoved;
+  const isOrdered =
+    (isNew || known.host !== host) && 'acme' in (addressOf(production.app.binding, production.settings).tls ?? {});
+  const orders = state.followed.all().flatMap((one) => one.orders);
+  const why =
+    (isNew ? whyFull(state, production) : null) ??
+    whySameSite(context.fleet.last.fleet, production.settings) ??
+    (isOrdered ? whyNoCertificate(context.fleet.last.fleet, host, orders, atMs) : null) ??
+    (await state.drivers.hosts.local.whyNotIsolated());
+  if (why !== null) return refused(why);
+  await noteFollowed(state, service, (now) => ({
+    orders: [...now.orders.filter((one) => atMs - one.atMs < WEEK_MS), ...(isOrdered ? [{ host, atMs }] : [])],
+    // If it is removed before the next look, that look must not take this commit for a push.
+    seen: now.seen && [...new Set([...now.seen, markOf(ref, commit)])],
+  }));
+  if (isNew || resets > 0) await note(state, isNew ? 'preview.added' : 'preview.reset', { service, ref, name }, by);
+  const record = await records.update(name, (now): PreviewRecord => {
+    const { revision = 0, resets: before = 0, isRemoved = false } = now?.wish ?? {};
+    const counts = { revision: revision + 1, resets: before + Math.max(resets, Number(isRemoved)) };
+    const wish = { commit, ...counts, isRemoved: false, atMs, by: { actor: by.actor, tenant: by.tenant } };
+    const fresh = { name, service, ref, salt: randomBytes(32).toString('hex'), progress: NO_PROGRESS };
+    return { schema: 'idunn.preview/v1', ...fresh, ...now, host, wish };
+  });
+  runner.report(record);
+  runner.run(name);
+  return ok(name);
+}
+
+function whyFull(state: PreviewState, { app: { binding }, settings: { max } }: Production): Refusal | null {
+  if (previewsOf(state, binding.target).filter(({ wish }) => !wish.isRemoved).length < max) return null;
+  return refusal('preview-limit', `${binding.target} has as many previews as previews.max allows: ${max}.`);
+}
+
+const note = (
+  { context }: PreviewState,
+  kind: string,
+  { service, ref, name }: Pick<PreviewRecord, 'service' | 'ref' | 'name'>,
+  by: Requester,
+) => recordGrant(context, by, { kind, subject: service, body: { name, branch: titleOf(ref) } });
+
+export async function remove(state: PreviewState, record: PreviewRecord, by: Requester): Promise<string> {
+  const { name, wish } = record;
+  if (!wish.isRemoved) await note(state, 'preview.removed', record, by);
+  const removed = { isRemoved: true, by: { actor: by.actor, tenant: by.tenant } };
+  await state.records.update(name, (now) => now && { ...now, wish: { ...now.wish, ...removed } });
+  state.runner.run(name);
+  return name;
+}
+
+/** Follows the service's branches once. Returns what the operator should know. */
+export async function lookAt(state: PreviewState, service: string): Promise<readonly string[]> {
+  const production = await productionOf(state, service);
+  const said = ({ reason, remedy }: Refusal): string => `${reason} ${remedy}`;
+  const removeAll = async (records: readonly PreviewRecord[], reason: string): Promise<void> => {
+    for (const record of records) await remove(state, record, { ...FOLLOWER, reason });
+  };
+  // A removal that has failed is tried again.
+  for (const { name } of previewsOf(state, service)) state.runner.run(name);
+  if (!production.ok) {
+    const isWithdrawn = production.refusal.code === 'previews-not-allowed';
+    // A binding that is missing or has a fault says nothing about its previews (I10).
+    if (isWithdrawn && state.context.fleet.last.targets.includes(service))
+      await removeAll(previewsOf(state, service), 'the binding allows no previews');
+    return [said(production.refusal)];
+  }
+  const { app, settings } = production.value;
+  const oldestMs = state.context.machine.clock.wallMs() - settings.max_age;
+  await removeAll(
+    previewsOf(state, service).filter(({ wish }) => wish.atMs < oldestMs),
+    'it reached previews.max_age',
+  );
+  const own = previewsOf(state, service);
+  const pulls = own.flatMap(({ ref }) => (branchOf(ref) === null ? ref : []));
+  const heads = await headsOf(state, production.value, [refOfBranch('*'), ...pulls]);
+  if (!heads.ok) return [said(heads.refusal)];
+  const origin = {
+    heads: heads.value,
+    ownRef: app.binding.source.ref,
+    seen: state.followed.get(service)?.seen ?? null,
+  };
+  const changes = follow(origin, own, settings);
+  await removeAll(changes.remove, 'its branch was deleted');
+  const [warnings, seen] = [new Set<string>(), new Set(changes.seen)];
+  for (const [ref, commit] of changes.deploy) {
+    const wanted = await want(state, production.value, { ref, commit, resets: 0 }, { ...FOLLOWER, reason: 'a push' });
+    if (wanted.ok) continue;
+    warnings.add(said(wanted.refusal));
+    seen.delete(markOf(ref, commit));
+  }
+  await noteFollowed(state, service, () => ({ seen: [...seen] }));
+  if (changes.waiting.length > 0) {
+    const named = changes.waiting.slice(0, 10).map(titleOf).join(', ');
+    warnings.add(`previews.max is ${settings.max}, so ${changes.waiting.length} more must wait for room: ${named}.`);
+  }
+  return [...warnings];
+}

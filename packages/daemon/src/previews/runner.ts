@@ -1,0 +1,151 @@
+// Brings each preview to what its record asks for.
+import { messageOf, type Outcome, refusal, refused, Turns } from '@idunn/kernel';
+import { addressOf, previewUrl } from './address.ts';
+import { nextStep, type Step } from './decide.ts';
+import type { PreviewDeps } from './deps.ts';
+import { effectsOf } from './effects.ts';
+import type { Production } from './grant.ts';
+import type { Ledger } from './ledger.ts';
+import { type Effects, type Journal, takeStep } from './lifecycle.ts';
+import type { PreviewRecord } from './record.ts';
+
+interface Running {
+  abort: AbortController;
+  step: string;
+}
+
+export async function productionOf({ context }: PreviewDeps, service: string): Promise<Outcome<Production>> {
+  const reading = await context.fleet.readFor(service);
+  if (!reading.ok) return reading;
+  const app = reading.value.fleet.bindings.get(service);
+  if (app?.binding.previews !== undefined) return { ok: true, value: { app, settings: app.binding.previews } };
+  const remedy = `Add a line [previews] and a line domain = "YOUR-DOMAIN" to ${app?.document.file ?? 'its binding'}.`;
+  return refused(refusal('previews-not-allowed', `The binding of ${service} allows no previews.`, { remedy }));
+}
+
+export class PreviewRunner {
+  readonly #deps: PreviewDeps;
+  readonly #records: Ledger<PreviewRecord>;
+  readonly #changed: () => void;
+  readonly #running = new Map<string, Running>();
+  readonly #turns = new Turns();
+  #isStopped = false;
+
+  constructor(deps: PreviewDeps, records: Ledger<PreviewRecord>, changed: () => void) {
+    [this.#deps, this.#records, this.#changed] = [deps, records, changed];
+  }
+
+  stepOf(name: string): string | null {
+    return this.#running.get(name)?.step ?? null;
+  }
+
+  /** Takes the preview's steps until none is left. A step that a removal or reset makes useless is cancelled. */
+  run(name: string): void {
+    const [record, known] = [this.#records.get(name), this.#running.get(name)];
+    if (record && (record.wish.isRemoved || record.wish.resets !== record.progress.resets)) known?.abort.abort();
+    if (known !== undefined || record === undefined || nextStep(record) === null) return;
+    const running = { abort: new AbortController(), step: '' };
+    this.#running.set(name, running);
+    void this.#loop(name, running)
+      .catch((err: unknown) => this.#isStopped || this.#deps.context.log.error({ part: 'previews', err }, name))
+      .finally(this.#changed);
+  }
+
+  /** Records nothing more, so that the next daemon does not take this one's end for a failure. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #loop(name: string, running: Running): Promise<void> {
+    try {
+      for (let record = this.#records.get(name); record !== undefined; record = this.#records.get(name)) {
+        const step = nextStep(record);
+        if (step === null) return;
+        [running.abort, running.step] = [new AbortController(), 'Waiting for another preview'];
+        this.#changed();
+        // A small server has room for one build at a time. A removal waits for none.
+        const taken = await (step === 'clear' ? this.#take(name, step, running) : this.#inTurn(name, step, running));
+        if (taken?.ok === false) return;
+      }
+    } finally {
+      this.#running.delete(name);
+    }
+  }
+
+  async #inTurn(name: string, step: Step, running: Running): Promise<Outcome<unknown> | null> {
+    const { signal } = running.abort;
+    const left = Promise.withResolvers<null>();
+    const leave = (): void => left.resolve(null);
+    signal.addEventListener('abort', leave);
+    const turn = this.#turns.take('builds', async () => {
+      signal.removeEventListener('abort', leave);
+      return signal.aborted ? null : this.#take(name, step, running);
+    });
+    return Promise.race([turn, left.promise]);
+  }
+
+  async #take(name: string, step: Step, running: Running): Promise<Outcome<unknown> | null> {
+    const [deps, record] = [this.#deps, this.#records.get(name)];
+    if (record === undefined || nextStep(record) !== step) return null;
+    const journal = this.#journalOf(record);
+    const progress = (text: string): void => {
+      running.step = text;
+      this.#changed();
+    };
+    const effects = effectsOf({
+      deps,
+      journal,
+      progress,
+      signal: running.abort.signal,
+      production: () => productionOf(deps, record.service),
+      usedPorts: () => this.#records.all().flatMap((one) => one.progress.members.map(({ port }) => port)),
+    });
+    progress('Preparing');
+    const taken = await takeStep(step, record, withoutFaults(effects), journal);
+    const now = this.#records.get(name);
+    const hasEnded = step !== 'clear' && now?.progress.revision === record.wish.revision;
+    if (hasEnded && !running.abort.signal.aborted) this.report({ ...now, wish: record.wish });
+    return taken;
+  }
+
+  /** Sets the status of the preview's commit at the forge. */
+  report({ service, host, wish, progress: { revision, failure, migration } }: PreviewRecord): void {
+    const app = this.#deps.context.fleet.last.fleet.bindings.get(service)?.binding;
+    const url = app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : null;
+    const ended = failure
+      ? ({ state: 'failure', refusal: failure as never } as const)
+      : ({ state: 'success', migration } as const);
+    this.#deps.parts.forge?.report({
+      service,
+      commit: wish.commit,
+      url,
+      ...(revision === wish.revision ? ended : { state: 'pending' }),
+    });
+  }
+
+  #journalOf({ name, wish }: PreviewRecord): Journal {
+    const update = async (change: (now: PreviewRecord) => PreviewRecord | undefined) => {
+      if (this.#isStopped) throw new Error('the daemon is stopping');
+      return this.#records.update(name, (now) => now && change(now)).finally(this.#changed);
+    };
+    return {
+      write: async (change) => ({
+        ...((await update((now) => ({ ...now, progress: { ...now.progress, ...change } }))) as PreviewRecord),
+        wish,
+      }),
+      forget: async () => void (await update((now) => (now.wish.isRemoved ? undefined : now))),
+    };
+  }
+}
+
+/** A fault, such as a full disk, fails the step like a refusal. The operator then sees it in the list. */
+function withoutFaults(effects: Effects): Effects {
+  const guarded = (['members', 'fill', 'deploy', 'seed', 'clear'] as const).map((name) => [
+    name,
+    (...words: never[]) =>
+      (effects[name] as (...words: never[]) => Promise<unknown>)(...words).catch((fault: unknown) =>
+        refused(refusal('daemon-failed', messageOf(fault))),
+      ),
+  ]);
+  return { ...effects, ...Object.fromEntries(guarded) };
+}

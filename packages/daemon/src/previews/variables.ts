@@ -1,0 +1,62 @@
+// Decides what a preview gets in place of each of production's variables.
+import { type Binding, type BoundVariable, isAlwaysGiven, slotsOfVariable } from '@idunn/release';
+import { settingOf } from '../variables/settings.ts';
+
+/** Where a secret of a preview gets its value. */
+export type SecretSource =
+  /** Production's own value: one that the operator names for previews, or one with which Idunn fetches the source. */
+  | { readonly kind: 'shared' | 'access'; readonly secret: string }
+  /** A value that reveals nothing, and is the same for two of production's secrets that are the same. */
+  | { readonly kind: 'stand-in'; readonly secret: string }
+  | { readonly kind: 'stand-in'; readonly text: string };
+
+export interface Variables {
+  readonly environment: Record<string, BoundVariable>;
+  readonly secrets: Record<string, SecretSource>;
+  /** The names that got a random value, and those that got none. */
+  readonly random: string[];
+  readonly missing: string[];
+}
+
+const KEY = /(?:SECRET|PASSWORD|PASSWD|PASS|TOKEN|KEY|KEY_BASE|SALT)$/i;
+const URL_WITH_PASSWORD = /\w:\/\/[^\s/@]*:[^\s/@]+@([^\s/:]+)/;
+/** With a wrong key Rails does not start. Without one it starts, if it has a SECRET_KEY_BASE. */
+const RAILS_KEY = 'RAILS_MASTER_KEY';
+
+/** `links` are the names of the links that the preview keeps. `overrides` are the operator's own values. */
+export function previewVariables(
+  variables: Binding['environment'],
+  { secret: tables }: Pick<Binding, 'secret'>,
+  links: readonly string[],
+  overrides: Binding['environment'],
+): Variables {
+  const found: Variables = { environment: {}, secrets: {}, random: [], missing: [] };
+  const give = (name: string, source: SecretSource, always: boolean): void => {
+    const secret = `${source.kind}.${name}`.slice(0, 100);
+    found.secrets[secret] = source;
+    found.environment[name] = { secret, ...(always && { always }) };
+  };
+  for (const [name, bound] of Object.entries({ ...variables, ...overrides })) {
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    const always = isAlwaysGiven(bound);
+    const table = kind === 'secret' && Object.hasOwn(tables, value) ? tables[value] : undefined;
+    const needed = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
+    const loginHost = kind === 'text' ? URL_WITH_PASSWORD.exec(value)?.[1] : undefined;
+    const leadsOutside = [...needed, loginHost ?? []].flat().some((host) => !links.includes(host));
+    if (Object.hasOwn(overrides, name)) {
+      if (kind === 'secret') give(name, { kind: 'shared', secret: value }, true);
+      else found.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
+    } else if (table?.server !== undefined || table?.generate === true) found.environment[name] = bound;
+    else if (KEY.test(name) && name !== RAILS_KEY && kind !== 'slots' && value !== '') {
+      give(name, { kind: 'stand-in', ...(kind === 'secret' ? { secret: value } : { text: value }) }, always);
+      found.random.push(name);
+    } else if (kind === 'secret' || name === RAILS_KEY || leadsOutside) {
+      // A recipe that lists the variable needs a value.
+      if (!always) found.environment[name] = '';
+      found.missing.push(name);
+    } else found.environment[name] = bound;
+  }
+  if (found.missing.includes(RAILS_KEY) && !Object.hasOwn(found.environment, 'SECRET_KEY_BASE'))
+    give('SECRET_KEY_BASE', { kind: 'stand-in', text: RAILS_KEY }, true);
+  return found;
+}

@@ -1,0 +1,58 @@
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+import { refusal } from './common.ts';
+import { migration } from './forge.ts';
+
+export const changePreviewRequest = z
+  .strictObject({
+    ...reasonShape,
+    action: z.enum(['up', 'reset', 'down']),
+    branch: z.string().min(1).max(255).optional(),
+    /** The number of a pull request, whose commits may come from a fork. */
+    pull: z.int().positive().optional(),
+    /** The one commit of that pull request that may run. */
+    commit: z.string().max(64).optional(),
+  })
+  .refine(({ branch, pull }) => (branch === undefined) !== (pull === undefined), 'name a branch or a pull request');
+export type ChangePreviewRequest = z.infer<typeof changePreviewRequest>;
+
+/** The backup that a preview's data comes from. */
+export const previewData = z.object({ takenAt: z.string(), isScrubbed: z.boolean() });
+
+export const preview = z.object({
+  /** The preview's name as a service. */
+  target: z.string(),
+  branch: z.string().nullable(),
+  pull: z.number().nullable(),
+  url: z.string(),
+  state: z.enum(['deploying', 'live', 'asleep', 'down', 'failed', 'removing']),
+  /** The commit that it should serve, and the one that it does. */
+  commit: z.string(),
+  liveCommit: z.string().nullable(),
+  expiresAt: z.string().nullable(),
+  data: previewData.nullable(),
+  migration: migration.nullable(),
+  /** What it lacks of the service's settings. */
+  notes: z.array(z.string()).readonly(),
+  /** What Idunn is doing for it now. */
+  step: z.string().nullable(),
+  /** Its latest deployment, or that of one of its parts. */
+  deployment: z.object({ target: z.string(), transaction: z.string() }).nullable(),
+  failure: refusal.nullable(),
+});
+export type Preview = z.infer<typeof preview>;
+
+export const previewList = z.object({
+  schema: z.literal('idunn.previews/v1'),
+  target: z.string(),
+  /** Changes whenever a preview does. */
+  version: z.string(),
+  /** `null` if the binding allows no previews. */
+  max: z.number().nullable(),
+  login: z.object({ user: z.string(), password: z.string() }).nullable(),
+  previews: z.array(preview),
+  warnings: z.array(z.string()).readonly(),
+});
+export type PreviewList = z.infer<typeof previewList>;
+
+export const previewChanged = z.object({ schema: z.literal('idunn.preview-changed/v1'), preview: z.string() });
