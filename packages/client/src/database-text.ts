@@ -1,4 +1,4 @@
-import type { Migration, PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import type { MigrationEffect, PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
 import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
@@ -43,11 +43,11 @@ export function findingRows({ database, overlap }: NonNullable<TransactionAnswer
 }
 
 /** A migration in one line, short enough for a commit status. */
-export function describeMigration({ oldVersionSurvives: survives, pauseMs }: Migration): string {
+export function describeMigration({ oldVersionSurvives: survives, pauseMs }: MigrationEffect): string {
   const old =
     survives === null ? 'old version not tried' : `old version ${survives ? 'survives it' : 'must stop first'}`;
-  if (pauseMs === null) return `Migration: ${old}; pause not measured`;
-  return `Migration: ${old}; ${pauseMs === 0 ? 'no pause' : `expected pause ${duration(pauseMs)}`}`;
+  if (pauseMs === null) return `MigrationEffect: ${old}; pause not measured`;
+  return `MigrationEffect: ${old}; ${pauseMs === 0 ? 'no pause' : `expected pause ${duration(pauseMs)}`}`;
 }
 
 /** From these phases on, the new build may have run with its network and its secrets. */

@@ -6,7 +6,7 @@ export const migration = z.object({
   pauseMs: z.number().nullable(),
 });
 
-export type Migration = z.infer<typeof migration>;
+export type MigrationEffect = z.infer<typeof migration>;
 
 export const webhookRequest = z.strictObject({ rotate: z.boolean().optional() });
 

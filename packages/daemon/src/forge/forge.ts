@@ -1,4 +1,4 @@
-import type { Migration } from '@idunn/client';
+import type { MigrationEffect } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 
 /** The stored secret that signs a service's webhook. No binding, recipe or command can write this name. */
@@ -10,7 +10,7 @@ export interface CommitReport {
   readonly commit: string;
   readonly state: 'pending' | 'success' | 'failure';
   readonly url: string | null;
-  readonly migration?: Migration | null | undefined;
+  readonly migration?: MigrationEffect | null | undefined;
   /** A status shows only the code, because the reason may quote a program's output. */
   readonly refusal?: Pick<Refusal, 'code'> | null | undefined;
 }

@@ -1,11 +1,11 @@
 import type { EngineApi } from '@idunn/authority';
-import type { Migration } from '@idunn/client';
+import type { MigrationEffect } from '@idunn/client';
 
 /** What the rehearsal of a deployment found. `null` if the deployment changes no schema, or is no longer kept. */
 export async function migrationOf(
   parts: { readonly engine: Pick<EngineApi, 'transaction'> },
   transaction: string,
-): Promise<Migration | null> {
+): Promise<MigrationEffect | null> {
   const view = await parts.engine.transaction(transaction);
   const migration = view?.result?.migration ?? view?.migration;
   if (migration === undefined) return null;

@@ -1,7 +1,7 @@
 // The pure decisions: the next step of one preview, and what a look at the origin changes.
 import { digestJson } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
-import type { Migration } from '@idunn/schemas';
+import type { MigrationEffect } from '@idunn/schemas';
 import { branchOf, matches } from './names.ts';
 import type { PreviewRecord } from './record.ts';
 
@@ -15,7 +15,7 @@ export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progr
 }
 
 /** What all of a branch's migrations do together, because production will run them in one deployment. */
-export function together(earlier: Migration | null, later: Migration | null): Migration | null {
+export function together(earlier: MigrationEffect | null, later: MigrationEffect | null): MigrationEffect | null {
   if (earlier === null || later === null) return earlier ?? later;
   const verdicts = [earlier.oldVersionSurvives, later.oldVersionSurvives];
   // The later one was tried with the branch's earlier commit, which proves nothing about production's (I10).
