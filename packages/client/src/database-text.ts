@@ -46,8 +46,8 @@ export function findingRows({ database, overlap }: NonNullable<TransactionAnswer
 export function describeMigration({ oldVersionSurvives: survives, pauseMs }: MigrationEffect): string {
   const old =
     survives === null ? 'old version not tried' : `old version ${survives ? 'survives it' : 'must stop first'}`;
-  if (pauseMs === null) return `MigrationEffect: ${old}; pause not measured`;
-  return `MigrationEffect: ${old}; ${pauseMs === 0 ? 'no pause' : `expected pause ${duration(pauseMs)}`}`;
+  if (pauseMs === null) return `Migration: ${old}; pause not measured`;
+  return `Migration: ${old}; ${pauseMs === 0 ? 'no pause' : `expected pause ${duration(pauseMs)}`}`;
 }
 
 /** From these phases on, the new build may have run with its network and its secrets. */

@@ -45,8 +45,7 @@ test('a preview gets its status by report, without a program’s output, and nev
   assert.deepEqual(body, {
     state: 'failure',
     context: 'idunn/shop/preview',
-    description:
-      'The preview failed (rehearsal-failed). MigrationEffect: old version must stop first; expected pause 300 ms',
+    description: 'The preview failed (rehearsal-failed). Migration: old version must stop first; expected pause 300 ms',
     target_url: 'https://fix.example.org',
   });
   assert.deepEqual([request.url, context.store.get.mock.callCount()], [`/repos/acme/shop/statuses/${commit}`, 0]);

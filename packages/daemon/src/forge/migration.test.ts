@@ -8,7 +8,7 @@ async function described(more: object | null, pause?: object): Promise<string | 
   const migration = more && { from: 'shop/1', to: 'shop/1', step: 'proven', expectedGapMs: 800, ...more };
   const view = { result: { migration: migration ?? undefined, pause } } as unknown as TransactionView;
   const found = await migrationOf({ engine: { transaction: () => Promise.resolve(view) } }, 'tx');
-  return found && describeMigration(found).replace('MigrationEffect: ', '');
+  return found && describeMigration(found).replace('Migration: ', '');
 }
 
 test('a migration is described only as far as it was tried', async () => {
