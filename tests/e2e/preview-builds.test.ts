@@ -29,7 +29,7 @@ async function besideProduction(t: TestContext, fleet: Fleet) {
         `schema = "idunn.binding/v1"\ntarget = "${target}"\n${top}\n[source]\n${source}\n` +
           `recipe = "${target}.toml"\n${tables}`,
       ),
-    async deploy(target: string): Promise<void> {
+    deploy: async (target: string): Promise<void> => {
       const { outcome } = await fleet.up(target);
       assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome.refusal));
     },
@@ -183,7 +183,7 @@ health = { kind = "http", path = "/" }
   const inEngine = async () => ({
     images: (await podman('images', '-aq', '--no-trunc')).split('\n').toSorted(),
     containers: await podman('ps', '-aq', '--external'),
-    caches: (await readdir(dirname(socket), { recursive: true })).filter((path) => /^buildah-cache/.test(path)),
+    caches: (await readdir(dirname(socket), { recursive: true })).filter((path) => path.startsWith('buildah-cache')),
   });
   assert.equal(await built('ordinary', '', 'games', port + 19), 'port\nurl\nmirror\n');
   const [before, releases] = [await inEngine(), await readdir(join(fleet.work, 'releases'))];

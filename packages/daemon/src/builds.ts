@@ -2,12 +2,13 @@ import { join } from 'node:path';
 import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type Binding, keepUpload } from '@idunn/release';
+import { type Binding, keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { whyMachineRefuses } from './machines/refusals.ts';
+import { refusedForPreview } from './preview-builds.ts';
 import { dossierOf, newestIncarnation } from './verify/dossier.ts';
 
 /** The API handlers for builds: those sealed here, and those exported to or imported from other fleets. */
@@ -63,14 +64,6 @@ export function buildParts(
     },
   };
 }
-
-/** The refusal to export, push or promote the build of a plan. `null` unless a preview made it. */
-export const refusedForPreview = (plan: AnyPlan | undefined): Outcome<never> | null =>
-  plan?.previewOf === undefined
-    ? null
-    : refused(
-        refusal('build-of-preview', `${plan.target} is a preview of ${plan.previewOf}, so its build stays there.`),
-      );
 
 async function bindingOf(context: DaemonContext, target: string): Promise<Outcome<Binding>> {
   const reading = await admitBindings(context, target);

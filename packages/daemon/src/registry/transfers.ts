@@ -14,11 +14,11 @@ import {
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';
-import { refusedForPreview } from '../builds.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
 import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';
+import { refusedForPreview } from '../preview-builds.ts';
 import { builtLast } from '../verify/dossier.ts';
 
 export type PackageTransfers = ReturnType<typeof packageTransfers>;

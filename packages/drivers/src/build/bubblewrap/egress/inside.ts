@@ -55,8 +55,13 @@ export function egressEnvironment(
   const direct = ['localhost', '127.0.0.1', '::1'].filter((name) => preview.mirrors.every(({ host }) => host !== name));
   return {
     ...EGRESS_ENVIRONMENT,
-    ...{ ALL_PROXY: '', all_proxy: '', NO_PROXY: direct.join(), no_proxy: direct.join() },
-    ...{ NODE_USE_ENV_PROXY: '1', YARN_HTTP_PROXY: proxy, YARN_HTTPS_PROXY: proxy },
+    ALL_PROXY: '',
+    all_proxy: '',
+    NO_PROXY: direct.join(),
+    no_proxy: direct.join(),
+    NODE_USE_ENV_PROXY: '1',
+    YARN_HTTP_PROXY: proxy,
+    YARN_HTTPS_PROXY: proxy,
     JAVA_TOOL_OPTIONS: `${options} ${JAVA_OPTIONS}`.trim(),
   };
 }

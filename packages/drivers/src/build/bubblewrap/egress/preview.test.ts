@@ -76,12 +76,12 @@ async function open(t: TestContext, port: number, environment: Record<string, st
   t.after(() => egress.close().then(directory.remove));
   const send = (method: string, path: string) => request({ socketPath: egress.socket, method, path, agent: false });
   return {
-    async get(url: string): Promise<number | undefined> {
+    get: async (url: string): Promise<number | undefined> => {
       const [answer] = (await once(send('GET', url).end(), 'response')) as [IncomingMessage];
       await text(answer);
       return answer.statusCode;
     },
-    async echo(place: string): Promise<string> {
+    echo: async (place: string): Promise<string> => {
       const [answer, socket] = (await once(send('CONNECT', place).end(), 'connect')) as [IncomingMessage, Socket];
       if (answer.statusCode === 200) socket.write('hello');
       const said = answer.statusCode === 200 ? await once(socket, 'data') : answer.statusCode;

@@ -3,7 +3,7 @@ import { type NetworkProfile, PUBLIC_PORTS, pinnedTo, type Resolver, reachOf } f
 import { type Destination, isAdmitted } from './destination.ts';
 
 /** How the proxy connects: to the judged addresses, or through the operator's proxy. */
-export interface Way {
+export interface EgressWay {
   readonly lookup?: LookupFunction;
   readonly upstream?: URL;
 }
@@ -14,7 +14,7 @@ export async function previewWay(
   destination: Destination,
   upstream: URL | null,
   resolver: Resolver,
-): Promise<Way | null> {
+): Promise<EgressWay | null> {
   const { isOpen = false, mirrors = [] } = profile.preview ?? {};
   const isListed = isAdmitted(profile, destination);
   if (!isListed && !(isOpen && PUBLIC_PORTS.includes(destination.port))) return null;

@@ -9,7 +9,7 @@ import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type NetworkProfile, type Resolver, SYSTEM_RESOLVER } from '@idunn/release';
 import { connectDestination, type Destination, isAdmitted, placeOf, requestDestination } from './destination.ts';
-import { previewWay, type Way } from './preview.ts';
+import { type EgressWay, previewWay } from './preview.ts';
 import { forgetSocket, listenIn } from './socket.ts';
 import { loginAt, tunnelThrough, upstreamOf } from './upstream.ts';
 
@@ -19,6 +19,7 @@ const CONNECT_MS = 30_000;
 const HEADERS_LIMIT_BYTES = 16_384;
 /** Maximum number of distinct refusals that are logged for a step. */
 const TOLD_LIMIT = 100;
+const PREVIEW_RULE = ': the name has no address, or is no public host or mirror that a preview may use';
 
 export interface Egress {
   /** The socket's path on the host. */
@@ -59,7 +60,7 @@ export async function openEgress(
   };
 }
 
-type FindWay = (destination: Destination, scheme: 'http' | 'https') => Promise<Way | null>;
+type FindWay = (destination: Destination, scheme: 'http' | 'https') => Promise<EgressWay | null>;
 
 class Proxy {
   readonly server: Server;
@@ -147,7 +148,7 @@ class Proxy {
     request.pipe(outgoing);
   }
 
-  #reach(destination: Destination, { upstream, lookup }: Way, connected: () => void): Socket {
+  #reach(destination: Destination, { upstream, lookup }: EgressWay, connected: () => void): Socket {
     const { host, port } = upstream ? { host: upstream.hostname, port: Number(upstream.port || 80) } : destination;
     const socket = connect({ host, port, ...(lookup && { lookup }), timeout: CONNECT_MS });
     this.#outside.add(socket);
@@ -170,11 +171,11 @@ class Proxy {
     for (const socket of this.#outside) socket.destroy();
   }
 
-  #whyNot(destination: Destination | null, way: Way | null, asked: string): string | null {
-    const { name, connections, maxBytes } = this.#profile;
+  #whyNot(destination: Destination | null, way: EgressWay | null, asked: string): string | null {
+    const { name, connections, maxBytes, preview } = this.#profile;
     const why = (): string | null => {
       if (destination === null) return `network ${name}: ${asked.slice(0, 200)} is neither host:port nor an http URL`;
-      if (way === null) return `network ${name} does not allow ${placeOf(destination)}`;
+      if (way === null) return `network ${name} does not allow ${placeOf(destination)}${preview ? PREVIEW_RULE : ''}`;
       if (this.#outside.size >= connections) return `network ${name}: ${connections} connections are open already`;
       return this.#bytes > maxBytes ? `network ${name}: its ${maxBytes} bytes are used up` : null;
     };
