@@ -229,7 +229,8 @@ test('no old row of PostgreSQL reaches the preview’s server', { skip: skip || 
   assert.equal(await sql('shop', 'SELECT email FROM people WHERE id = 1'), `${SECRET}ada`);
 });
 
-const LISTENER = 'socket(S, 2, 1, 0); bind(S, pack("Snx12", 2, 80)); listen(S, 9); close(C) while accept(C, S)';
+const LISTENER = String.raw`socket(S, 2, 1, 0); bind(S, pack("Snx12", 2, 80)); listen(S, 9); $SIG{PIPE} = "IGNORE";
+  while (accept(C, S)) { sysread(C, $_, 9999); syswrite(C, "HTTP/1.0 200 OK\r\n\r\n"); close(C) }`;
 const [MARIADB] = TESTED_MYSQL;
 
 test('a hosted MariaDB is copied into one of idunn add', { skip: skip || (MARIADB?.skip ?? true) }, async (t) => {
