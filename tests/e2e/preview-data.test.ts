@@ -31,7 +31,8 @@ else if (DB.startsWith('postgres')) client('/usr/bin/psql', '-qAt', '-vON_ERROR_
 else if (DB.startsWith('mysql')) {
   const { hostname, port, username, password, pathname } = new URL(DB);
   const login = ['-h' + hostname, '-P' + port, '-u' + decodeURIComponent(username), '-p' + password];
-  client('/usr/bin/mariadb', '--no-defaults', '--default-character-set=utf8mb4', ...login, '-Ne', sql, pathname.slice(1));
+  const plain = ['--no-defaults', '--default-character-set=utf8mb4'];
+  client('/usr/bin/mariadb', ...plain, ...login, '-Ne', sql, pathname.slice(1));
 } else if (!sql.startsWith('SELECT')) new DatabaseSync(DB).exec(sql);
 else for (const row of new DatabaseSync(DB).prepare(sql).all()) console.log(Object.values(row).join());
 `;
@@ -134,7 +135,7 @@ protocol = "http"\nrouted = true`,
       (await Promise.all(scratch.map((path) => readdir(path).catch(() => []))))
         .flat()
         .filter((name) => !name.startsWith('template-')),
-    async crash() {
+    crash: async () => {
       await kill();
       daemon = await start();
     },

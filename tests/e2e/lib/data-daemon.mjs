@@ -13,12 +13,13 @@ function must(outcome) {
 
 const account = { root: true, home: homedir(), environment: process.env };
 const machine = { name: MACHINE, account, user: ownUser(), clock: systemClock(), timers: systemTimers, ids: randomIds };
-const daemon = must(await compose(must(await openDaemonContext(process.argv[2], machine, fileLog)), process.exit));
+const daemon = must(await compose(must(await openDaemonContext(process.argv[2], machine, fileLog))));
 must(await daemon.start());
 const deps = { ...daemon.parts.drafting, parts: daemon.parts };
 const rest = { by: { actor: 'test', tenant: 'local' }, signal: new AbortController().signal, progress() {} };
-process.on('message', async ({ name, order }) => {
-  process.send(await data[name](deps, typeof order === 'string' ? order : { ...rest, ...order }));
+process.on('message', ({ name, order }) => {
+  const asked = typeof order === 'string' ? order : { ...rest, ...order };
+  void data[name](deps, asked).then((outcome) => process.send(outcome));
 });
 process.on('disconnect', () => process.exit());
 process.send('ready');

@@ -148,6 +148,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${install}/adopt/edge/record.ts`, rule: 'write', because: 'keeps the record of an adoption' },
   { path: `${drivers}/state/backups/archiver.ts`, rule: 'write', because: 'answers before it ends' },
   { path: `${drivers}/state/backups/scratch.ts`, rule: 'write', because: 'makes the directories of backups under way' },
+  { path: `${drivers}/state/scrub/scrub-backup.ts`, rule: 'write', because: 'moves a dump out of a copy and back' },
+  { path: `${drivers}/state/scrub/sqlite.ts`, rule: 'write', because: 'replaces a database by its rewritten file' },
   { path: `${drivers}/state/backups/assemble.ts`, rule: 'write', because: 'makes a backup of fetched stores' },
   { path: `${drivers}/state/backups/take.ts`, rule: 'write', because: 'completes a backup and names it' },
   { path: `${drivers}/state/backups/directory.ts`, rule: 'write', because: 'deletes a backup' },

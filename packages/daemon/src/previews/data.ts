@@ -23,17 +23,17 @@ interface DataOrder {
   readonly progress: (text: string) => void;
 }
 
-export type CopyOrder = DataOrder & Readonly<{ from: string; settings: PreviewSettings }>;
+export type DataCopyOrder = DataOrder & Readonly<{ from: string; settings: PreviewSettings }>;
 export type CopiedData = Readonly<{ backup: string; takenAt: string; commit: string }>;
 
 /** One copy of a service at a time: each needs room and a temporary server, and the next can use its backup. */
 const turns = new Turns();
 
 /** Fills the stores of a preview that has never run. `commit` is production's, which the data fits. */
-export const copyData = (deps: DataDeps, order: CopyOrder): Promise<Outcome<CopiedData>> =>
+export const copyData = (deps: DataDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> =>
   turns.take(order.from, () => copy(deps, order));
 
-async function copy(deps: DataDeps, order: CopyOrder): Promise<Outcome<CopiedData>> {
+async function copy(deps: DataDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
   const { context, drivers, parts } = deps;
   const { from, settings, by, signal, progress } = order;
   const { scrub, neutralise, uploads } = settings;
@@ -57,7 +57,7 @@ async function copy(deps: DataDeps, order: CopyOrder): Promise<Outcome<CopiedDat
   return restored.ok ? ok({ backup: file, takenAt: manifest.takenAt, commit }) : restored;
 }
 
-async function restore(deps: DataDeps, order: CopyOrder, file: string, commit: string): Promise<Outcome<unknown>> {
+async function restore(deps: DataDeps, order: DataCopyOrder, file: string, commit: string): Promise<Outcome<unknown>> {
   const command = { kind: 'restore', file, fromService: order.from } as const;
   order.progress(`Loading the copy into ${order.into}`);
   const restored = await submit(deps, order, command);

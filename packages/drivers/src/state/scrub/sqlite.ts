@@ -27,7 +27,7 @@ export function neutraliseSqlite(copy: string, { stores }: StateContract, statem
     try {
       database.exec(statement);
     } catch (error) {
-      throw new Error(`"${what}": ${messageOf(error)}`);
+      throw new Error(`"${what}": ${messageOf(error)}`, { cause: error });
     }
   }
   database.exec('COMMIT');

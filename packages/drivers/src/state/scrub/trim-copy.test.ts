@@ -34,7 +34,7 @@ function bench(t: TestContext) {
     trim: (keepsUploads: boolean) => trimCopy({ copy, state, keepsUploads, draft: join(top, 'draft') }),
     names: () => readdirSync(copy, { recursive: true, encoding: 'utf8' }).toSorted(),
     has: (path: string, text: string) => readFileSync(join(copy, path)).includes(text),
-    run(path: string, sql: string, query = 'SELECT 1'): unknown[] {
+    run: (path: string, sql: string, query = 'SELECT 1'): unknown[] => {
       using database = new DatabaseSync(join(copy, path), { defensive: false });
       database.exec(sql);
       return database

@@ -36,7 +36,7 @@ export async function trimCopy(orders: TrimOrders, directory = '.'): Promise<voi
       try {
         rewriteSqlite(name, draft);
       } catch (error) {
-        throw new Error(`${path}: ${messageOf(error)}`);
+        throw new Error(`${path}: ${messageOf(error)}`, { cause: error });
       }
     }
   }
