@@ -25,11 +25,11 @@ export const preview = z.object({
   branch: z.string().nullable(),
   pull: z.number().nullable(),
   url: z.string(),
-  state: z.enum(['deploying', 'live', 'asleep', 'down', 'failed', 'removing']),
+  state: z.enum(['deploying', 'live', 'asleep', 'unhealthy', 'down', 'failed', 'removing']),
   /** The commit that it should serve, and the one that it does. */
   commit: z.string(),
   liveCommit: z.string().nullable(),
-  expiresAt: z.string().nullable(),
+  expiresAt: z.string(),
   data: previewData.nullable(),
   migration: migration.nullable(),
   /** What it lacks of the service's settings. */

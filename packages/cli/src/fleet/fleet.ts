@@ -91,7 +91,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
       remedy: `Run idunn drain ${machine}, or remove its services, and then idunn region leave.`,
     });
   }
-  const targets = status.targets.filter(({ target }) => target !== OBSERVER);
+  const targets = status.targets.filter(({ target, previewOf }) => target !== OBSERVER && !previewOf);
   const databases: string[][] = [];
   const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
   const preview = async ({ target }: TargetStatus) => {
@@ -112,6 +112,8 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const details = [`Targets: ${names || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
+  const previews = await (await import('../previews/preview.ts')).removePreviews(context, status);
+  if (previews !== EXIT.done) return previews;
   await cancelDeployments(context, status, 'remove');
   const others = targets.filter((one) => !servers.includes(one));
   // Optional dependencies give no order, and may form a cycle. Their credentials are in use until the users are down.

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Answer, ChangePreviewRequest, PreviewList } from '@idunn/client';
+import type { Answer, ChangePreviewRequest, PreviewList, Status } from '@idunn/client';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -43,6 +43,18 @@ export const changePreview = (
     if (preview === undefined) return request.action === 'down' ? EXIT.done : EXIT.aborted;
     return preview.failure ? EXIT.failed : /^(?:deploying|removing)$/.test(preview.state) ? EXIT.going : EXIT.done;
   });
+
+/** For `idunn fleet remove`. Unlike a service, a preview keeps neither its binding nor its data. */
+export async function removePreviews(context: Context, { targets }: Status): Promise<number> {
+  for (const { target, previewOf: service, partOf } of targets) {
+    if (service === undefined || partOf !== undefined) continue;
+    const asked = await context.client.changePreview(service, { action: 'down', branch: target });
+    const listed = asked.ok ? await follow({ ...context, json: true }, service, target, {}) : asked;
+    const why = listed.ok ? listed.value.previews.find((one) => one.target === target)?.failure : listed.refusal;
+    if (why) return refuse(context.environment, context.json, why);
+  }
+  return EXIT.done;
+}
 
 /** Prints each step, and each deployment as `idunn up` does, until the preview has settled or the user interrupts. */
 async function follow(context: Context, service: string, name: string, options: FollowOptions) {

@@ -11,10 +11,10 @@ function linesOf(preview: Preview, style: Style): string[] {
     failure && `${failure.reason} ${failure.remedy}`,
     liveCommit && describePreviewData(preview),
     migration && describeMigration(migration),
-    expiresAt && state !== 'removing' && `Without a push, it is removed on ${expiresAt.slice(0, 10)}.`,
+    state !== 'removing' && `Without a push, it is removed on ${expiresAt.slice(0, 10)}.`,
     liveCommit && `Its logs: idunn logs ${target}`,
   ];
-  const shown = state === 'failed' ? style.bad(state) : state;
+  const shown = state === 'failed' || state === 'unhealthy' ? style.bad(state) : state;
   return [
     `${style.bold(printable(previewTitle(preview)))}  ${url}  ${commit.slice(0, 7)} ${shown}${serves}`,
     ...details.flatMap((line) => (line ? `  ${printable(line)}` : [])),

@@ -1,5 +1,4 @@
 import type { MigrationEffect } from '@idunn/client';
-import type { Refusal } from '@idunn/kernel';
 
 /** The stored secret that signs a service's webhook. No binding, recipe or command can write this name. */
 export const WEBHOOK_SECRET = '_webhook';
@@ -12,7 +11,7 @@ export interface CommitReport {
   readonly url: string | null;
   readonly migration?: MigrationEffect | null | undefined;
   /** A status shows only the code, because the reason may quote a program's output. */
-  readonly refusal?: Pick<Refusal, 'code'> | null | undefined;
+  readonly refusal?: { readonly code: string } | null | undefined;
 }
 
 export interface Forge {

@@ -25,7 +25,7 @@ token = { secret = "git-token" }
 poll = "1m"
 [runner.build]
 kind = "bubblewrap"
-environment = { PATH = "/usr/bin", NPM_TOKEN = { secret = "npm" } }
+environment = { PATH = "/usr/bin", NPM_TOKEN = { secret = "npm" }, GEM_TOKEN = "hunter2", PIP_INDEX_URL = "https://u:hunter2@pypi.example/" }
 mount = [{ source = "/srv/cache" }]
 [state]
 id = "live"
@@ -44,6 +44,7 @@ stored = true
 generate = true
 [link]
 redis = { service = "shop-redis", port = 6379 }
+self = { service = "shop", port = 80, wait = false }
 billing = { service = "billing", port = 80 }
 [environment]
 DATABASE_URL = "{state-url:db}"
@@ -54,6 +55,8 @@ STRIPE_KEY = { secret = "stripe" }
 SMTP_PASSWORD = { text = "hunter2", always = true }
 SENTRY_DSN = { secret = "sentry", always = true }
 QUEUE_URL = "amqp://shop:hunter2@mq.example.org/"
+CACHE_URL = "redis://:hunter2@redis/0"
+CABLE_URL = "redis://app:hunter2@{dependency-host:redis}/1"
 RAILS_MASTER_KEY = { secret = "master" }
 ALLOWED_HOSTS = "shop.example.org"
 APP_URL = "https://shop.example.org"
@@ -84,7 +87,15 @@ function generate() {
     { target: 'p-db', from: null, server: 'postgres:16' },
   ].map((one, at) => ({ ...one, user: `u${at}`, root: `/srv/${one.target}`, port: 17_000 + at }));
   const route = { ...addressOf(SHOP.binding, settings), names: ['p.shop-previews.example'] };
-  const order = { app: SHOP, settings, bindings, members, route, source: { ref: 'refs/heads/a"\'#b' } };
+  const order = {
+    app: SHOP,
+    settings,
+    bindings,
+    members,
+    route,
+    standIn: () => 'stand-in',
+    source: { ref: 'refs/heads/a"\'#b' },
+  };
   const generated = previewBindings(order, (target) => `/fleet/bindings/${target}.toml`);
   assert.ok(generated.ok, JSON.stringify(generated));
   return generated.value;
@@ -104,9 +115,10 @@ test('a preview has its own servers, which start first, and no worker or other s
   );
   assert.deepEqual(
     Object.values(app?.link ?? {}).map(({ service }) => service),
-    ['p-db', 'p-redis'],
+    ['p-db', 'p-redis', 'p'],
   );
   assert.deepEqual([app?.state?.postgres, app?.secret['postgres']], [{ secret: 'postgres' }, { server: 'p-db' }]);
+  assert.equal(app?.route?.internal?.port, 17_000);
   assert.equal(app?.source.ref, 'refs/heads/a"\'#b');
   assert.deepEqual([app?.workload.driver, app?.workload.workers, app?.limits.memory_bytes], ['process', false, 3e8]);
 });
@@ -151,6 +163,8 @@ test('a preview gets stand-ins for keys, its own domain, and only the secrets th
       { secret: 'signing' },
     ],
   );
+  assert.equal(environment['CABLE_URL'], 'redis://app:stand-in@{dependency-host:redis}/1');
+  assert.equal(runner['build']?.environment['PIP_INDEX_URL'], 'https://pypi.example/');
   assert.ok('SECRET_KEY_BASE' in environment);
   assert.equal(runner['build']?.environment['NPM_TOKEN'], '');
   const real = Object.keys(secrets).filter((name) => secrets[name]?.kind !== 'stand-in');

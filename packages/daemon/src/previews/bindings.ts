@@ -15,7 +15,7 @@ import { parse, stringify } from 'smol-toml';
 import { followedVariables } from '../domains/host-variables.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { Member } from './record.ts';
-import { previewVariables, type SecretSource } from './variables.ts';
+import { previewVariables, type SecretSource, withoutCredentials } from './variables.ts';
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -29,6 +29,8 @@ export interface PreviewOrder {
   readonly source: Table;
   /** The keys of `[route]` that say where and for whom the app serves. */
   readonly route: Table;
+  /** The value that stands in for a password of production. */
+  standIn(password: string): string;
 }
 
 export interface GeneratedBinding {
@@ -47,7 +49,7 @@ const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_
   outside_links colliding_names`;
 const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
 const OF_STATE = 'own_database overlap transition irreversible_cut require_undo backup_in_parts';
-const OF_ROUTE = 'protocol prefixes strip_prefix proxy_protocol trusted_proxies idle_ms limits';
+const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits';
 
 const pick = (table: unknown, keys: string): Table =>
   Object.fromEntries(Object.entries(Object(table)).filter(([key]) => keys.split(/\s+/).includes(key)));
@@ -64,7 +66,7 @@ export function previewBindings(order: PreviewOrder, fileOf: (target: string) =>
   const generated: GeneratedBinding[] = [];
   for (const member of order.members) {
     const file = fileOf(member.target);
-    const from = member.from === null ? standIn(order, member, file) : order.bindings.get(member.from);
+    const from = member.from === null ? ownServer(order, member, file) : order.bindings.get(member.from);
     if (from === undefined) continue;
     const { table, ...rest } = copyOf(order, member, from);
     const parsed = (value: Table) =>
@@ -79,7 +81,7 @@ export function previewBindings(order: PreviewOrder, fileOf: (target: string) =>
   return ok(providersFirst(generated));
 }
 
-function standIn({ members }: PreviewOrder, { target, server, root, port }: Member, file: string) {
+function ownServer({ members }: PreviewOrder, { target, server, root, port }: Member, file: string) {
   const [named, app] = [parseServer(server ?? ''), members[0]?.from ?? ''];
   const parsed = named && parseBinding(serverBinding({ ...named, app, target, stateRoot: root, port }).text, file);
   return parsed?.ok ? parsed.value : undefined;
@@ -99,6 +101,7 @@ function copyOf(order: PreviewOrder, member: Member, { binding, document }: Bind
   const [original, isOwn] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
   const { source, registry, runner } = buildTables(original, order.settings);
   const { tables, random, missing } = processTables(original, order, member);
+  const own = { port: member.port };
   const table = {
     ...pick(written, SAME),
     target: member.target,
@@ -109,12 +112,24 @@ function copyOf(order: PreviewOrder, member: Member, { binding, document }: Bind
     retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
     route: binding.route && {
       ...pick(written['route'], OF_ROUTE),
-      ...(binding === app ? order.route : { listen: { port: member.port } }),
+      ...(binding === app
+        ? {
+            ...pick(written['route'], 'prefixes strip_prefix'),
+            ...order.route,
+            internal: isCalled(order) ? own : undefined,
+          }
+        : { listen: own }),
     },
     ...(isStaticBinding(binding) ? { workload: pick(binding.workload, 'driver') } : tables),
   };
   return { table, secrets: original.secrets, random, missing, sharesSource: isOwn };
 }
+
+/** Whether a part links to the app, or the app to itself. */
+const isCalled = ({ app, bindings, members }: PreviewOrder): boolean =>
+  members
+    .flatMap(({ from }) => Object.values(bindings.get(from ?? '')?.binding.link ?? {}))
+    .some(({ service }) => service === app.binding.target);
 
 function buildTables({ binding, written, secrets }: Original, { environment }: PreviewSettings) {
   /** It gets no `[secret]` table, so no recipe can ask for it. */
@@ -133,7 +148,7 @@ function buildTables({ binding, written, secrets }: Original, { environment }: P
       const given = settingOf(Object.hasOwn(environment, variable) ? (environment[variable] ?? null) : null);
       if (given?.kind === 'secret') return copied('shared', { secret: given.value });
       // A wrong token would fail a download that works without one.
-      return given?.value ?? (typeof value === 'string' ? value : '');
+      return given?.value ?? (typeof value === 'string' ? withoutCredentials(variable, value) : '');
     }),
   }));
   const submodule = binding.source.submodule.map((one) => ({ ...one, ...access(one) }));
@@ -158,8 +173,14 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
   const overrides = Object.entries(settings.environment).filter(
     ([name]) => sharesSource(binding, app.binding) || Object.hasOwn(own, name),
   );
-  const variables = previewVariables(own, binding, Object.keys(link), Object.fromEntries(overrides));
+  const variables = previewVariables(own, {
+    tables: binding.secret,
+    links: Object.keys(link),
+    overrides: Object.fromEntries(overrides),
+    standIn: order.standIn,
+  });
   Object.assign(secrets, variables.secrets);
+  if (!settings.workers) delete variables.environment['SOLID_QUEUE_IN_PUMA'];
   const secret = mapValues(binding.secret, (table, name) => {
     const server = table.server && copyOfService(table.server);
     if (server || table.generate) return server ? { server } : { stored: true, generate: true };

@@ -3,7 +3,7 @@ import { digestJson } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
 import type { MigrationEffect } from '@idunn/schemas';
 import { branchOf, matches } from './names.ts';
-import type { PreviewRecord } from './record.ts';
+import type { PreviewRecord, Wish } from './record.ts';
 
 export type Step = 'clear' | 'create' | 'deploy';
 
@@ -13,6 +13,11 @@ export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progr
   if (progress.revision === wish.revision) return null;
   return progress.stage === 'absent' ? 'create' : 'deploy';
 }
+
+/** Whether a step that began for one wish is of no use to a later one. A removal always runs to its end. */
+export const isOvertaken = (step: Step, begun: Wish, now: Wish): boolean =>
+  step !== 'clear' &&
+  (now.isRemoved || now.resets !== begun.resets || (step === 'deploy' && now.commit !== begun.commit));
 
 /** What all of a branch's migrations do together, because production will run them in one deployment. */
 export function together(earlier: MigrationEffect | null, later: MigrationEffect | null): MigrationEffect | null {

@@ -1,5 +1,5 @@
 // What the steps of a preview do on the machine. Each deployment and removal is an ordinary command of the engine.
-import type { Command } from '@idunn/authority';
+import type { Command, Requester } from '@idunn/authority';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -14,12 +14,12 @@ import { grant, type Production, revoke } from './grant.ts';
 import type { Effects, Journal } from './lifecycle.ts';
 import { chooseMembers } from './members.ts';
 import { branchOf, titleOf } from './names.ts';
-import type { PreviewRecord } from './record.ts';
+import type { Member, PreviewRecord } from './record.ts';
 
 export interface Work {
   readonly deps: PreviewDeps;
   readonly journal: Journal;
-  /** Aborts when the preview is to be removed or reset. */
+  /** Aborts when a later request makes the step useless. */
   readonly signal: AbortSignal;
   progress(text: string): void;
   production(): Promise<Outcome<Production>>;
@@ -133,7 +133,7 @@ async function up(
 async function run({ deps, journal, signal }: Work, command: Command): Promise<Outcome<string>> {
   const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
   if (signal.aborted && kind === 'up')
-    return refused(refusal('work-aborted', 'The preview is being removed or reset.'));
+    return refused(refusal('work-aborted', 'A later request for the preview has replaced this one.'));
   const checked = await checkCommand(parts, command, ok('known'));
   const receipt = checked.ok ? await parts.engine.submit(command) : checked;
   if (!receipt.ok) return receipt;
@@ -148,24 +148,32 @@ async function run({ deps, journal, signal }: Work, command: Command): Promise<O
   return refused(result?.refusal ?? refusal('daemon-failed', `${kind} of ${target} ended as ${result?.outcome}.`));
 }
 
-/** The app goes first, and the servers last, because a service's database is dropped through its server. */
 async function clear(work: Work, { name, wish, progress: { members } }: PreviewRecord): Promise<Outcome<unknown>> {
-  const { context, drivers, parts } = work.deps;
+  const { context, drivers } = work.deps;
   work.progress('Removing its services and data');
-  const { bindings } = (await context.fleet.read()).fleet;
-  const isServer = (target: string): number => Number(bindings.get(target)?.binding.source.server !== undefined);
-  return awake(work.deps, name, async () => {
-    for (const member of members.toSorted((one, other) => isServer(one.target) - isServer(other.target))) {
-      const { target } = member;
-      const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps) } as const;
-      const removed = (await parts.engine.target(target)) && (await run(work, { ...command, ...wish.by }));
-      if (removed?.ok === false) return removed;
-      await removeTree(backupDirectory(context.directories, { target }));
-      await revoke(work.deps, member, wish.by);
-      await context.fleet.read();
+  // The engine keeps a service that another one still needs, so that one gets its turn in a later round.
+  for (let left = members; left.length > 0; ) {
+    const needed: Member[] = [];
+    for (const member of left) {
+      const removed = await removeMember(work, member, wish.by);
+      if (removed.ok) continue;
+      needed.push(member);
+      if (removed.refusal.code !== 'provider-in-use' || needed.length === left.length) return removed;
     }
-    if (wish.isRemoved)
-      await removeCertificates(context.store, drivers.hosts.local.certificates, name, context.machine.name);
-    return ok('cleared');
-  });
+    left = needed;
+  }
+  const { certificates } = drivers.hosts.local;
+  if (wish.isRemoved) await removeCertificates(context.store, certificates, name, context.machine.name);
+  return ok('cleared');
+}
+
+async function removeMember(work: Work, member: Member, by: Requester): Promise<Outcome<unknown>> {
+  const { context, parts } = work.deps;
+  const { target } = member;
+  const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps), ...by } as const;
+  const removed = (await parts.engine.target(target)) && (await run(work, command));
+  if (removed?.ok === false) return removed;
+  await removeTree(backupDirectory(context.directories, { target }));
+  await revoke(work.deps, member, by);
+  return ok(await context.fleet.read());
 }

@@ -5,9 +5,16 @@ import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Requester } from '@idunn/authority';
 import { loginDigest, loginHash } from '@idunn/drivers';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { accountOf, type BindingDocument, isStaticBinding, type PreviewSettings, sourceOf } from '@idunn/release';
+import {
+  accountOf,
+  type BindingDocument,
+  bindTogether,
+  isStaticBinding,
+  type PreviewSettings,
+  sourceOf,
+} from '@idunn/release';
 import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
 import { addressOf } from './address.ts';
 import { type GeneratedBinding, previewBindings } from './bindings.ts';
@@ -42,7 +49,9 @@ export async function grant(
   production: Production,
   source: Readonly<Record<string, string>>,
 ): Promise<Outcome<readonly GeneratedBinding[]>> {
-  const [{ context }, { app, settings }, { host, salt, progress, wish }] = [deps, production, record];
+  const { context } = deps;
+  const { app, settings } = production;
+  const { host, salt, progress, wish } = record;
   const login = await loginOf(deps, record.service);
   if (!login.ok) return login;
   const { user, password } = login.value;
@@ -53,9 +62,27 @@ export async function grant(
     sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
   };
   const { bindings } = context.fleet.last.fleet;
-  const order = { ...production, bindings, members: progress.members, source, route };
+  const order = {
+    ...production,
+    bindings,
+    members: progress.members,
+    source,
+    route,
+    standIn: (text: string) => digest(salt, text),
+  };
   const generated = previewBindings(order, (target) => bindingFileOf(deps, target));
   if (!generated.ok) return generated;
+  const own = generated.value.map(({ bound }) => bound);
+  const others = [...bindings.values()].filter(({ binding }) =>
+    own.every((one) => one.binding.target !== binding.target),
+  );
+  const { faults } = bindTogether([...others, ...own]);
+  if (faults[0] !== undefined) {
+    const remedy = `Name another port in the binding of ${record.service}: listen = { host = "0.0.0.0", port = 8443 } in [previews].`;
+    return refused(
+      refusal('preview-name-taken', `The preview cannot have its address: ${faults[0].message}.`, { remedy }),
+    );
+  }
   for (const { member, bound, secrets } of generated.value) {
     const values = [];
     for (const [name, from] of Object.entries(secrets)) {

@@ -53,8 +53,8 @@ export async function chooseMembers(
       return refused(refusal('preview-name-taken', `${taken[0]} exists already, and ${titleOf(ref)} would need it.`));
     // Other previews may have chosen a port that no binding names yet.
     const used = new Set([...usedPorts, ...members.map((one) => one.port)]);
-    let port = from === service ? 0 : FIRST_PORT;
-    while (port > 0 && used.has((port = await freePort(join(fleet.directory, 'bindings'), port)))) port++;
+    let port = FIRST_PORT;
+    while (used.has((port = await freePort(join(fleet.directory, 'bindings'), port)))) port++;
     members.push({
       target,
       from,

@@ -22,6 +22,7 @@ export interface Previews {
   change(service: string, request: ChangePreviewRequest, by: Requester): Promise<Outcome<string>>;
   /** Looks at the service's origin now, and from then on regularly. */
   look(service: string): void;
+  has(service: string): boolean;
   stop(): void;
 }
 
@@ -64,6 +65,7 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   for (const { service } of records.all()) look(service);
   return {
     look,
+    has: (service) => previewsOf(state, service).length > 0,
     change: (service, request, by) =>
       turns.take(service, () => changePreview(state, service, request, by)).finally(changed),
     async list(service, after, signal) {
@@ -95,8 +97,10 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
   const { data, migration, notes, deployment, failure } = progress;
   const step = runner.stepOf(name);
   const app = context.fleet.last.fleet.bindings.get(service)?.binding;
-  const { admitted, down } = (await parts.engine.target(name)) ?? {};
-  const settled = parts.sleep.isAsleep(name) ? 'asleep' : admitted ? 'live' : 'down';
+  const view = await parts.engine.target(name);
+  const liveCommit = (view?.admitted ?? view?.static)?.revision ?? null;
+  const isWell = view?.health === 'healthy' && !parts.usage.symptomOf(name);
+  const settled = parts.sleep.isAsleep(name) ? 'asleep' : isWell ? 'live' : liveCommit ? 'unhealthy' : 'down';
   const isStuck = step === null && failure !== null;
   const isBusy = step !== null || nextStep(record) !== null;
   return {
@@ -106,8 +110,8 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
     url: app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : `https://${host}`,
     state: isStuck ? 'failed' : wish.isRemoved ? 'removing' : isBusy ? 'deploying' : settled,
     commit: wish.commit,
-    liveCommit: admitted?.revision ?? (settled === 'asleep' ? (down?.revision ?? null) : null),
-    expiresAt: app?.previews ? new Date(wish.atMs + app.previews.max_age).toISOString() : null,
+    liveCommit,
+    expiresAt: new Date(wish.atMs + (app?.previews?.max_age ?? wish.maxAgeMs)).toISOString(),
     ...{ data, migration, notes, step, deployment },
     failure: isStuck ? failure : null,
   };

@@ -11,7 +11,7 @@ const member = z.strictObject({
   server: z.string().nullable(),
   user: z.string(),
   root: z.string(),
-  /** A part's port on loopback. */
+  /** The port on loopback at which the other members call it. */
   port: z.number(),
 });
 export type Member = z.infer<typeof member>;
@@ -25,6 +25,8 @@ const wish = z.strictObject({
   resets: z.number(),
   isRemoved: z.boolean(),
   atMs: z.number(),
+  /** The age limit at that time. It applies while the service's binding cannot be read. */
+  maxAgeMs: z.number(),
   by: z.strictObject({ actor: z.string(), tenant: z.string() }),
 });
 export type Wish = z.infer<typeof wish>;

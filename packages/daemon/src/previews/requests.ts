@@ -107,7 +107,14 @@ async function want(
   const record = await records.update(name, (now): PreviewRecord => {
     const { revision = 0, resets: before = 0, isRemoved = false } = now?.wish ?? {};
     const counts = { revision: revision + 1, resets: before + Math.max(resets, Number(isRemoved)) };
-    const wish = { commit, ...counts, isRemoved: false, atMs, by: { actor: by.actor, tenant: by.tenant } };
+    const wish = {
+      commit,
+      ...counts,
+      isRemoved: false,
+      atMs,
+      maxAgeMs: production.settings.max_age,
+      by: { actor: by.actor, tenant: by.tenant },
+    };
     const fresh = { name, service, ref, salt: randomBytes(32).toString('hex'), progress: NO_PROGRESS };
     return { schema: 'idunn.preview/v1', ...fresh, ...now, host, wish };
   });
@@ -140,10 +147,14 @@ export async function remove(state: PreviewState, record: PreviewRecord, by: Req
 /** Follows the service's branches once. Returns what the operator should know. */
 export async function lookAt(state: PreviewState, service: string): Promise<readonly string[]> {
   const production = await productionOf(state, service);
-  const said = ({ reason, remedy }: Refusal): string => `${reason} ${remedy}`;
+  const textOf = ({ reason, remedy }: Refusal): string => `${reason} ${remedy}`;
   const removeAll = async (records: readonly PreviewRecord[], reason: string): Promise<void> => {
     for (const record of records) await remove(state, record, { ...FOLLOWER, reason });
   };
+  const nowMs = state.context.machine.clock.wallMs();
+  const maxAgeMs = production.ok ? production.value.settings.max_age : null;
+  const old = previewsOf(state, service).filter(({ wish }) => nowMs > wish.atMs + (maxAgeMs ?? wish.maxAgeMs));
+  await removeAll(old, 'it reached previews.max_age');
   // A removal that has failed is tried again.
   for (const { name } of previewsOf(state, service)) state.runner.run(name);
   if (!production.ok) {
@@ -151,18 +162,13 @@ export async function lookAt(state: PreviewState, service: string): Promise<read
     // A binding that is missing or has a fault says nothing about its previews (I10).
     if (isWithdrawn && state.context.fleet.last.targets.includes(service))
       await removeAll(previewsOf(state, service), 'the binding allows no previews');
-    return [said(production.refusal)];
+    return [textOf(production.refusal)];
   }
   const { app, settings } = production.value;
-  const oldestMs = state.context.machine.clock.wallMs() - settings.max_age;
-  await removeAll(
-    previewsOf(state, service).filter(({ wish }) => wish.atMs < oldestMs),
-    'it reached previews.max_age',
-  );
   const own = previewsOf(state, service);
   const pulls = own.flatMap(({ ref }) => (branchOf(ref) === null ? ref : []));
   const heads = await headsOf(state, production.value, [refOfBranch('*'), ...pulls]);
-  if (!heads.ok) return [said(heads.refusal)];
+  if (!heads.ok) return [textOf(heads.refusal)];
   const origin = {
     heads: heads.value,
     ownRef: app.binding.source.ref,
@@ -174,7 +180,7 @@ export async function lookAt(state: PreviewState, service: string): Promise<read
   for (const [ref, commit] of changes.deploy) {
     const wanted = await want(state, production.value, { ref, commit, resets: 0 }, { ...FOLLOWER, reason: 'a push' });
     if (wanted.ok) continue;
-    warnings.add(said(wanted.refusal));
+    warnings.add(textOf(wanted.refusal));
     seen.delete(markOf(ref, commit));
   }
   await noteFollowed(state, service, () => ({ seen: [...seen] }));

@@ -3,9 +3,14 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 
-export function previewRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
+export function previewRoutes(server: FastifyInstance, parts: ApiParts, knowsService: KnowsTarget): void {
   const serve = serving(server, parts);
   const none = refused(refusal('previews-not-allowed', 'This daemon makes no previews.'));
+  // Previews can be listed and removed after their service is gone.
+  const knows: KnowsTarget = async (target) => {
+    const known = await knowsService(target);
+    return known.ok || !(await parts.previews?.())?.has(target) ? known : ok('known');
+  };
   serve('listPreviews', { knows }, async ({ params, query, signal }) => {
     const previews = await parts.previews?.();
     return previews?.list(params.target, query.after, signal) ?? none;

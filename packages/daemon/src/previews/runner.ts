@@ -1,16 +1,17 @@
 // Brings each preview to what its record asks for.
 import { messageOf, type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { addressOf, previewUrl } from './address.ts';
-import { nextStep, type Step } from './decide.ts';
+import { isOvertaken, nextStep, type Step } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
 import { effectsOf } from './effects.ts';
 import type { Production } from './grant.ts';
 import type { Ledger } from './ledger.ts';
 import { type Effects, type Journal, takeStep } from './lifecycle.ts';
-import type { PreviewRecord } from './record.ts';
+import type { PreviewRecord, Wish } from './record.ts';
 
 interface Running {
   abort: AbortController;
+  begun?: { readonly step: Step; readonly wish: Wish };
   step: string;
 }
 
@@ -39,10 +40,11 @@ export class PreviewRunner {
     return this.#running.get(name)?.step ?? null;
   }
 
-  /** Takes the preview's steps until none is left. A step that a removal or reset makes useless is cancelled. */
+  /** Takes the preview's steps until none is left. A step that has become useless is cancelled. */
   run(name: string): void {
-    const [record, known] = [this.#records.get(name), this.#running.get(name)];
-    if (record && (record.wish.isRemoved || record.wish.resets !== record.progress.resets)) known?.abort.abort();
+    const record = this.#records.get(name);
+    const known = this.#running.get(name);
+    if (record && known?.begun && isOvertaken(known.begun.step, known.begun.wish, record.wish)) known.abort.abort();
     if (known !== undefined || record === undefined || nextStep(record) === null) return;
     const running = { abort: new AbortController(), step: '' };
     this.#running.set(name, running);
@@ -61,10 +63,10 @@ export class PreviewRunner {
       for (let record = this.#records.get(name); record !== undefined; record = this.#records.get(name)) {
         const step = nextStep(record);
         if (step === null) return;
-        [running.abort, running.step] = [new AbortController(), 'Waiting for another preview'];
+        const begun = { step, wish: record.wish };
+        Object.assign(running, { abort: new AbortController(), begun, step: 'Waiting for another preview' });
         this.#changed();
-        // A small server has room for one build at a time. A removal waits for none.
-        const taken = await (step === 'clear' ? this.#take(name, step, running) : this.#inTurn(name, step, running));
+        const taken = await this.#inTurn(name, step, running);
         if (taken?.ok === false) return;
       }
     } finally {
@@ -72,12 +74,13 @@ export class PreviewRunner {
     }
   }
 
+  /** A small server has room for one build at a time, and for one removal, which wakes a database server. */
   async #inTurn(name: string, step: Step, running: Running): Promise<Outcome<unknown> | null> {
     const { signal } = running.abort;
     const left = Promise.withResolvers<null>();
     const leave = (): void => left.resolve(null);
     signal.addEventListener('abort', leave);
-    const turn = this.#turns.take('builds', async () => {
+    const turn = this.#turns.take(step === 'clear' ? 'removals' : 'builds', async () => {
       signal.removeEventListener('abort', leave);
       return signal.aborted ? null : this.#take(name, step, running);
     });
@@ -113,7 +116,7 @@ export class PreviewRunner {
     const app = this.#deps.context.fleet.last.fleet.bindings.get(service)?.binding;
     const url = app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : null;
     const ended = failure
-      ? ({ state: 'failure', refusal: failure as never } as const)
+      ? ({ state: 'failure', refusal: failure } as const)
       : ({ state: 'success', migration } as const);
     this.#deps.parts.forge?.report({
       service,

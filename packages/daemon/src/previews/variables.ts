@@ -19,16 +19,27 @@ export interface Variables {
 }
 
 const KEY = /(?:SECRET|PASSWORD|PASSWD|PASS|TOKEN|KEY|KEY_BASE|SALT)$/i;
-const URL_WITH_PASSWORD = /\w:\/\/[^\s/@]*:[^\s/@]+@([^\s/:]+)/;
+/** The scheme with the user, a password that is no slot, and the host. The user and the host may be slots. */
+const LOGIN = /(\w:\/\/(?:\{[^{}]*\}|[^\s/@:{])*:)([^\s/@{}]+)(?=@(\{|[^\s/:]*))/g;
 /** With a wrong key Rails does not start. Without one it starts, if it has a SECRET_KEY_BASE. */
 const RAILS_KEY = 'RAILS_MASTER_KEY';
 
-/** `links` are the names of the links that the preview keeps. `overrides` are the operator's own values. */
+/** A build's variable, without a key or the login of a URL. */
+export const withoutCredentials = (name: string, value: string): string =>
+  KEY.test(name) ? '' : value.replaceAll(/(?<=\w:\/\/)[^\s/@]+@/g, '');
+
+interface Surroundings {
+  readonly tables: Binding['secret'];
+  /** The names of the links that the preview keeps. */
+  readonly links: readonly string[];
+  /** The operator's own values. */
+  readonly overrides: Binding['environment'];
+  readonly standIn: (password: string) => string;
+}
+
 export function previewVariables(
   variables: Binding['environment'],
-  { secret: tables }: Pick<Binding, 'secret'>,
-  links: readonly string[],
-  overrides: Binding['environment'],
+  { tables, links, overrides, standIn }: Surroundings,
 ): Variables {
   const found: Variables = { environment: {}, secrets: {}, random: [], missing: [] };
   const give = (name: string, source: SecretSource, always: boolean): void => {
@@ -41,8 +52,8 @@ export function previewVariables(
     const always = isAlwaysGiven(bound);
     const table = kind === 'secret' && Object.hasOwn(tables, value) ? tables[value] : undefined;
     const needed = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
-    const loginHost = kind === 'text' ? URL_WITH_PASSWORD.exec(value)?.[1] : undefined;
-    const leadsOutside = [...needed, loginHost ?? []].flat().some((host) => !links.includes(host));
+    const hosts = [...value.matchAll(LOGIN)].flatMap(([, , , host = '']) => (host === '{' ? [] : host));
+    const leadsOutside = [...needed, ...hosts].some((host) => !links.includes(host));
     if (Object.hasOwn(overrides, name)) {
       if (kind === 'secret') give(name, { kind: 'shared', secret: value }, true);
       else found.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
@@ -54,7 +65,11 @@ export function previewVariables(
       // A recipe that lists the variable needs a value.
       if (!always) found.environment[name] = '';
       found.missing.push(name);
-    } else found.environment[name] = bound;
+    } else {
+      // The part that the URL leads to gets the same stand-in as its password.
+      const text = value.replaceAll(LOGIN, (_, user: string, password: string) => user + standIn(password));
+      found.environment[name] = text === value ? bound : typeof bound === 'string' ? text : { text, always };
+    }
   }
   if (found.missing.includes(RAILS_KEY) && !Object.hasOwn(found.environment, 'SECRET_KEY_BASE'))
     give('SECRET_KEY_BASE', { kind: 'stand-in', text: RAILS_KEY }, true);

@@ -141,7 +141,7 @@ export class Sleeper {
 
   async #read({ target, replicas }: ServingTarget, traffic: readonly Traffic[] | null): Promise<Service> {
     const { clock } = this.#deps;
-    const { family = [], sleepAfterMs = null } = this.#relations.get(target) ?? {};
+    const { family = [], sleepAfterMs = null, isPreview } = this.#relations.get(target) ?? {};
     const sleep = this.#deps.stored().get(target);
     const phase = sleep?.phase ?? null;
     const routes = traffic?.filter((one) => one.target === target && one.members.length > 0) ?? [];
@@ -149,9 +149,11 @@ export class Sleeper {
     // A router that is silent, or too old to count, does not show that nobody uses the service (I10).
     const isUnseen = traffic === null || routes.some(({ sent }) => sent === undefined);
     const isOpen = routes.some(({ members }) => members.some(({ open }) => open > 0));
+    // Sleep would hide the failure of a service. A broken preview must give its room back all the same.
+    const isUnwell = replicas.some(({ isWell }) => (isPreview ? isWell === null : isWell !== true));
     const isInUse =
       routes.some(({ heldNow }) => heldNow > 0) ||
-      (isRunning && (isUnseen || isOpen || replicas.some(({ isWell }) => isWell !== true))) ||
+      (isRunning && (isUnseen || isOpen || isUnwell)) ||
       (isRunning && sleepAfterMs !== null && (await this.#deps.isBusy(target)));
     // The traffic of a part without visitors is its app's and Idunn's, and does not outlast them.
     const hasVisitors = family.length > 0;

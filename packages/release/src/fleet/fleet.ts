@@ -192,7 +192,9 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
     faults.push(faultAt(binding.document, path, 'duplicate-name', message, earlier()));
     return false;
   };
-  for (const binding of bindings) {
+  // In a conflict the later binding is the faulty one, and a preview must never make another service's faulty.
+  const isPreview = ({ binding }: BindingDocument): number => Number(binding.preview_of !== undefined);
+  for (const binding of [...bindings].toSorted((one, other) => isPreview(one) - isPreview(other))) {
     const { target, node } = binding.binding;
     if (!claim(binding, ['target'], `target ${target}`, `service "${target}" is bound twice`)) continue;
     const name = routeName(binding);

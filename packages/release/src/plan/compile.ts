@@ -208,8 +208,14 @@ function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
   return { ...asked, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
 }
 
-const withoutWorkers = (asked: RecipeDocument, { workload }: Binding): RecipeDocument =>
-  workload.workers === false ? { ...asked, recipe: { ...asked.recipe, process: undefined, job: undefined } } : asked;
+function withoutWorkers(asked: RecipeDocument, { workload }: Binding): RecipeDocument {
+  if (workload.workers !== false) return asked;
+  const { service: own } = asked.recipe;
+  // With any value of this variable, Rails runs its jobs inside the web server.
+  const required = own?.required_environment.filter((name) => name !== 'SOLID_QUEUE_IN_PUMA') ?? [];
+  const service = own && { ...own, required_environment: required };
+  return { ...asked, recipe: { ...asked.recipe, service, process: undefined, job: undefined } };
+}
 
 /**
  * Lists what the binding grants but the recipe does not request. The program gets none of it, because a name needs both

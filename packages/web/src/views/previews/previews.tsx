@@ -15,6 +15,7 @@ const STATES: Readonly<Record<Preview['state'], ReactNode>> = {
   deploying: <Tag tone="warn">Deploying</Tag>,
   live: <Tag tone="good">Live</Tag>,
   asleep: <Tag>Asleep</Tag>,
+  unhealthy: <Tag tone="bad">Unhealthy</Tag>,
   down: <Tag>Stopped</Tag>,
   failed: <Tag tone="bad">Failed</Tag>,
   removing: <Tag tone="warn">Being removed</Tag>,
@@ -85,7 +86,7 @@ function Card({ preview, onChange }: { preview: Preview; onChange: (action: keyo
     Data: liveCommit && describePreviewData(preview),
     Migration: migration && describeMigration(migration),
     Variables: notes.join(' '),
-    'Without a push, removed on': expiresAt?.slice(0, 10),
+    'Without a push, removed on': expiresAt.slice(0, 10),
   };
   return (
     <section className="card" aria-label={previewTitle(preview)}>
