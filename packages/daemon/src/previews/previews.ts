@@ -2,6 +2,7 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest, Preview, PreviewList } from '@idunn/client';
 import { type Outcome, ok, pause, Turns } from '@idunn/kernel';
+import { targetStatusOf } from '../api/views.ts';
 import { addressOf, previewUrl } from './address.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
@@ -99,7 +100,7 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
   const app = context.fleet.last.fleet.bindings.get(service)?.binding;
   const view = await parts.engine.target(name);
   const liveCommit = (view?.admitted ?? view?.static)?.revision ?? null;
-  const isWell = view?.health === 'healthy' && !parts.usage.symptomOf(name);
+  const isWell = view !== null && targetStatusOf(view).health === 'healthy' && !parts.usage.symptomOf(name);
   const settled = parts.sleep.isAsleep(name) ? 'asleep' : isWell ? 'live' : liveCommit ? 'unhealthy' : 'down';
   const isStuck = step === null && failure !== null;
   const isBusy = step !== null || nextStep(record) !== null;
