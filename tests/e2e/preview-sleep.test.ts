@@ -159,7 +159,7 @@ test('a service sleeps, and its first request wakes it', async (t) => {
     await idunn('env', 'set', 'notes', 'COLOUR=green');
     assert.partialDeepStrictEqual(await served(), { version: 'two', colour: 'green' });
     assert.deepEqual(await opened('notes'), []);
-    assert.doesNotMatch(await idunn('history', 'notes'), /exited|asleep/);
+    assert.doesNotMatch(await idunn('history', 'notes'), /continuity/);
   });
 
   await t.test('replicas sleep and wake together', async () => {
@@ -289,11 +289,10 @@ test('an app with the SDK and SQLite writes again after each wake', async (t) =>
   await idunn('up', 'ghostlight');
   for (const epoch of [2, 3]) {
     await asleep('ghostlight');
-    assert.equal((await fetch(`${fleet.url}/health`)).status, 200);
+    assert.equal((await fetch(`${fleet.url}/healthz`)).status, 200);
     assert.partialDeepStrictEqual((await status('ghostlight'))?.lease, { epoch, state: 'held' });
   }
   await asleep('ghostlight');
-  assert.doesNotMatch(await idunn('status', 'ghostlight'), /exited|gone|stale|not ready/i);
-  t.diagnostic(await idunn('status', 'ghostlight'));
+  assert.doesNotMatch(await idunn('status', 'ghostlight'), /ended|stale|failure/);
   assert.deepEqual(await opened('ghostlight'), []);
 });

@@ -98,6 +98,8 @@ export const isWithdrawal = (request: unknown): boolean =>
 
 /** For a rollout, only Idunn's own verdicts get a line. An operator's action already has one as a command. */
 function isQuiet(entry: HistoryEntryAnswer): boolean {
+  // A wake is routine. One that fails has an incident.
+  if (entry.kind === 'continuity.restart' && bodyOf(entry)['cause'] === 'woken') return true;
   const { verdict, by } = objectIn(bodyOf(entry)['decision']);
   return (
     entry.kind === 'rollout.changed' && (by !== undefined || !['pass', 'broken', 'paused'].includes(text(verdict)))
@@ -201,7 +203,6 @@ const CAUSES: Body = {
   'process-ended': 'one of its further processes ended',
   'node-lost': 'its node stopped answering',
   rebooted: 'the machine rebooted',
-  woken: 'it was asleep',
   stranded: 'it served, but was not recorded as live',
 };
 

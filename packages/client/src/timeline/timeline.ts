@@ -33,13 +33,11 @@ export function isOnTimeline(
   { kind, subject, actor, body }: Pick<HistoryEntryAnswer, 'kind' | 'subject' | 'actor'> & { readonly body: unknown },
   of?: string,
 ): boolean {
-  const { phase, commit, outcome, replica, code, cause } = objectIn(body);
+  const { phase, commit, outcome, replica, code } = objectIn(body);
   if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
   if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
   // The deployment has its own entry.
   if (code === 'deployment-failed') return false;
-  // A wake is routine. One that fails has an incident.
-  if (kind === 'continuity.restart' && cause === 'woken') return false;
   if (kind === 'batch.accepted') return subject === of;
   // The first replica's entry stands for the others.
   if (kind === 'command.accepted') return replica === undefined && !subject.includes('~');

@@ -32,7 +32,18 @@ export function targetStatusOf(
     ...(machine && { machine }),
     ...(pods && { pods: podsOf(pods) }),
   };
-  return { ...status, health: targetHealthOf(status, isAsleep) };
+  const health = targetHealthOf(status, isAsleep);
+  return { ...status, ...(health === 'asleep' && whileAsleep(view)), health };
+}
+
+/** Leaves out the reports about processes that were stopped on purpose, because they read like faults. */
+function whileAsleep({ admitted, route }: Pick<TargetView, 'admitted' | 'route'>) {
+  return {
+    attended: [],
+    incarnations: [],
+    ...(admitted?.companions && { admitted: { ...admitted, companions: [] } }),
+    ...(route?.absent && { route: { ...route, absent: [] } }),
+  };
 }
 
 function podsOf(set: NonNullable<TargetView['pods']>): NonNullable<TargetStatus['pods']> {

@@ -130,7 +130,8 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   const since = e.target.admitted?.document.activation === activation ? e.target.admitted.runningSince : null;
   // A program on another machine outlives the daemon's boot.
   const ranMs = since && (sinceMs(since, e.now) ?? (e.machine ? e.now.wallMs - since.wallMs : null));
-  const long = ranMs !== null && ranMs >= LONG_RUN_MS;
+  // A service that sleeps may never run for so long, and was well when it fell asleep.
+  const long = e.sleep !== undefined || (ranMs !== null && ranMs >= LONG_RUN_MS);
   return { ...record, assessed: activation, anchor: null, ...(long ? { streak: 0, charged: [] } : {}) };
 }
 
@@ -355,8 +356,9 @@ function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   const minted = answerTo(e, mintOf(replica, spare));
   const document: Activation | null = minted?.outcome.ok === true ? minted.outcome.value : null;
   // A program that cannot overlap is launched only inside its handover, after every process of the last launch is
-  // confirmed gone. One that writes from its start needs the lease checked first.
-  return document === null || standsAlone(e.plan) || runsBeforeGrant(e.plan)
+  // confirmed gone. One that writes from its start needs the lease checked first. After a sleep the state is
+  // closed, and a program with its own user cannot create SQLite's WAL.
+  return document === null || e.sleep !== undefined || standsAlone(e.plan) || runsBeforeGrant(e.plan)
     ? { step: 'issued', id: spare }
     : { step: 'minted', id: spare, document };
 }
