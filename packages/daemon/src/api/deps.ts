@@ -57,7 +57,7 @@ import type { Previews } from '../previews/previews.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';
-import type { SleepParts } from '../sleep/parts.ts';
+import type { SleepParts } from '../sleep/api.ts';
 import type { ChangeStop } from '../stops.ts';
 import type { TryTarget } from '../try/try-target.ts';
 import type { WhyUntried } from '../try/untried.ts';

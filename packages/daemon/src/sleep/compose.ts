@@ -5,7 +5,7 @@ import type { Drivers } from '../drivers.ts';
 import { admittedNodes } from '../graph/admitted.ts';
 import { readRecord } from '../records.ts';
 import { recordedState } from '../removal/records.ts';
-import type { SleepParts } from './parts.ts';
+import type { SleepParts } from './api.ts';
 import { ownLimitMs, relationsIn } from './relations.ts';
 import { Sleeper } from './sleeper.ts';
 
@@ -62,8 +62,8 @@ export function composeSleep(
   });
   const phaseOf = (target: string) => sleeping.get(target)?.phase;
   async function whileAwake<T>(targets: readonly string[], work: () => Promise<T>, withinMs?: number): Promise<T> {
-    using _awake = await sleeper.pin(targets, withinMs);
-    return await work();
+    const pin = await sleeper.pin(targets, withinMs);
+    return work().finally(() => pin[Symbol.dispose]());
   }
   return {
     start: () => sleeper.start(),

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideSleep, type Relations, type Service, type SleepEvidence } from './decide.ts';
+import { decideSleep, type ServiceAtLook, type SleepEvidence, type SleepRelations } from './decide.ts';
 
 const GIB = 1_024 ** 3;
 const LIMIT_MS = 900_000;
 const AWAKE = { phase: null, idleMs: 0, isInUse: false, isHeld: true, isStopped: false, isStalled: false } as const;
 const ASLEEP = { phase: 'asleep', isStopped: true } as const;
 
-function decide(fleet: Record<string, Partial<Service & Relations>>, more: Partial<SleepEvidence> = {}) {
+function decide(fleet: Record<string, Partial<ServiceAtLook & SleepRelations>>, more: Partial<SleepEvidence> = {}) {
   const all = Object.entries(fleet).map(([target, given]) => {
     return { target, ...AWAKE, providers: [], family: [target], sleepAfterMs: LIMIT_MS, isPreview: false, ...given };
   });

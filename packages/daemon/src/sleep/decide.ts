@@ -1,9 +1,9 @@
 import type { Headroom, Sleep } from '@idunn/drivers';
 
-export type Phase = Sleep['phase'];
+export type SleepPhase = Sleep['phase'];
 
 /** What the bindings and plans say about a service. */
-export interface Relations {
+export interface SleepRelations {
   /** It needs these while it is awake. */
   readonly providers: readonly string[];
   /** Its app and the app's parts, which wake with it. Empty for a part that has no visitors of its own. */
@@ -14,10 +14,10 @@ export interface Relations {
 }
 
 /** A service that is up, at one look. */
-export interface Service {
+export interface ServiceAtLook {
   readonly target: string;
   /** `null` while it is awake. */
-  readonly phase: Phase | null;
+  readonly phase: SleepPhase | null;
   readonly idleMs: number;
   /** A request is open or waits, or Idunn is at work on it. */
   readonly isInUse: boolean;
@@ -29,15 +29,15 @@ export interface Service {
 }
 
 export interface SleepEvidence {
-  readonly services: readonly Service[];
-  readonly relations: ReadonlyMap<string, Relations>;
+  readonly services: readonly ServiceAtLook[];
+  readonly relations: ReadonlyMap<string, SleepRelations>;
   /** Callers keep these awake. They need not be up. */
   readonly pinned: readonly string[];
   readonly memory: Headroom['memory'];
 }
 
 export interface SleepDecision {
-  readonly changes: readonly (readonly [target: string, phase: Phase | null])[];
+  readonly changes: readonly (readonly [target: string, phase: SleepPhase | null])[];
   /** These count as idle from now on. */
   readonly evicted: readonly string[];
   /** No preview starts until another one has stopped. */
@@ -65,15 +65,15 @@ export function decideSleep(e: SleepEvidence): SleepDecision {
   const { services, relations } = e;
   const providersOf = (target: string): readonly string[] => relations.get(target)?.providers ?? [];
   // Services in a cycle do not wait for each other.
-  const follows = (one: Service, other: Service): boolean =>
+  const follows = (one: ServiceAtLook, other: ServiceAtLook): boolean =>
     providersOf(one.target).includes(other.target) && !reach([other.target], providersOf).has(one.target);
   const isPreview = (target: string): boolean => relations.get(target)?.isPreview === true;
-  const limitOf = ({ target }: Service): number | null => relations.get(target)?.sleepAfterMs ?? null;
-  const neededIf = (test: (one: Service) => boolean): Set<string> =>
+  const limitOf = ({ target }: ServiceAtLook): number | null => relations.get(target)?.sleepAfterMs ?? null;
+  const neededIf = (test: (one: ServiceAtLook) => boolean): Set<string> =>
     neededBy(relations, [...e.pinned, ...services.filter(test).map(({ target }) => target)]);
-  const isFirm = (one: Service): boolean =>
+  const isFirm = (one: ServiceAtLook): boolean =>
     one.isInUse || limitOf(one) === null || one.phase === 'waking' || one.phase === 'failed';
-  const isRecent = (one: Service, limitMs: number): boolean => one.phase !== 'asleep' && one.idleMs < limitMs;
+  const isRecent = (one: ServiceAtLook, limitMs: number): boolean => one.phase !== 'asleep' && one.idleMs < limitMs;
   const needed = neededIf((one) => isFirm(one) || isRecent(one, limitOf(one) ?? 0));
 
   const previews = services.filter(({ target }) => isPreview(target));
@@ -89,7 +89,7 @@ export function decideSleep(e: SleepEvidence): SleepDecision {
   const evicted = isTight && !isLeaving ? (relations.get(oldest?.target ?? '')?.family ?? []) : [];
   const awaitsRoom = isTight && (isLeaving || evicted.length > 0);
 
-  function nextOf(one: Service): Phase | null {
+  function nextOf(one: ServiceAtLook): SleepPhase | null {
     const isNeeded = needed.has(one.target);
     switch (one.phase) {
       case null:
@@ -111,7 +111,7 @@ export function decideSleep(e: SleepEvidence): SleepDecision {
 }
 
 /** Nobody has a reason to wait any longer for a service in this phase. */
-export const isOver = (phase: Phase | null): boolean => phase === null || phase === 'failed';
+export const isOver = (phase: SleepPhase | null): boolean => phase === null || phase === 'failed';
 
 function isShort(memory: SleepEvidence['memory'], isStarting: boolean): boolean {
   if (memory === null) return false;

@@ -1,6 +1,6 @@
 import { type Binding, type Fleet, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/release';
 import type { PlannedNode } from '../graph/admitted.ts';
-import type { Relations } from './decide.ts';
+import type { SleepRelations } from './decide.ts';
 
 /** A static site has no process, so its `sleep_after` means nothing, also to its parts. */
 export const ownLimitMs = (binding: Binding | undefined): number | undefined =>
@@ -11,8 +11,8 @@ export function relationsIn(
   { bindings, parts }: Pick<Fleet, 'bindings' | 'parts'>,
   nodes: ReadonlyMap<string, Pick<PlannedNode, 'dependencies'>>,
   machine: string,
-): ReadonlyMap<string, Relations> {
-  const relations = new Map<string, Relations>();
+): ReadonlyMap<string, SleepRelations> {
+  const relations = new Map<string, SleepRelations>();
   for (const target of new Set([...bindings.keys(), ...nodes.keys()])) {
     const binding = bindings.get(target)?.binding;
     const app = binding?.part_of ?? target;

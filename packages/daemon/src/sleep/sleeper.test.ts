@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Sleep } from '@idunn/drivers';
 import { digestJson } from '@idunn/kernel';
-import type { Relations } from './decide.ts';
+import type { SleepRelations } from './decide.ts';
 import { Sleeper } from './sleeper.ts';
 
 const STEP_MS = 100;
@@ -14,7 +14,7 @@ function worldOf(seed: number, crashChance: number, isPreview = false) {
   let state = seed * 2_654_435_761;
   const hits = (chance: number): boolean => (state = (state * 48_271 + 1) % 2_147_483_647) / 2_147_483_647 < chance;
   const shared = { sleepAfterMs: isPreview ? 900_000 : 1_000, isPreview };
-  const relations = new Map<string, Relations>([
+  const relations = new Map<string, SleepRelations>([
     ['app', { providers: ['db'], family: TARGETS, ...shared }],
     ['db', { providers: [], family: [], ...shared }],
   ]);
@@ -114,7 +114,7 @@ function worldOf(seed: number, crashChance: number, isPreview = false) {
       if (hits(requestChance * crashChance)) crash();
       for (const target of TARGETS) engine(target);
       dispatch();
-      for (const timer of [...timers]) if (timer.atMs <= world.nowMs && timers.delete(timer)) timer.fire();
+      for (const timer of timers) if (timer.atMs <= world.nowMs && timers.delete(timer)) timer.fire();
     }
   }
   return { world, programs, pass, pin: (target: string) => sleeper.pin([target]) };

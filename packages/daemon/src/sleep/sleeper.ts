@@ -1,7 +1,7 @@
 import type { ServingTarget } from '@idunn/authority';
 import { type Headroom, type RouteMetrics, type Sleep, WAKE_MS } from '@idunn/drivers';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
-import { decideSleep, isOver, neededBy, type Phase, type Relations, type Service } from './decide.ts';
+import { decideSleep, isOver, neededBy, type ServiceAtLook, type SleepPhase, type SleepRelations } from './decide.ts';
 
 /** No event reports that a request has ended, or that a restart has stalled. */
 const LOOK_MS = { moving: 200, resting: 5_000, shareOfLimit: 1 / 4 } as const;
@@ -13,7 +13,7 @@ export interface SleeperDeps {
   readonly timers: Timers;
   /** False while no binding asks for sleep, and nothing sleeps. */
   isUsed(): boolean;
-  relations(): Promise<ReadonlyMap<string, Relations>>;
+  relations(): Promise<ReadonlyMap<string, SleepRelations>>;
   serving(): readonly ServingTarget[];
   /** A command, a job or an operator's hold keeps it from sleeping. */
   isBusy(target: string): Promise<boolean>;
@@ -35,7 +35,7 @@ export class Sleeper {
   /** `mark` changes with each use. */
   readonly #used = new Map<string, { readonly mark: string; readonly atMs: number }>();
   readonly #closed = new Set<string>();
-  #relations: ReadonlyMap<string, Relations> = new Map();
+  #relations: ReadonlyMap<string, SleepRelations> = new Map();
   /** Resolves after the next look that begins, with whether previews wait for room. */
   #next = Promise.withResolvers<boolean>();
   #looking: Promise<void> | null = null;
@@ -139,7 +139,7 @@ export class Sleeper {
     return { restMs: isMoving ? LOOK_MS.moving : restMs, awaitsRoom };
   }
 
-  async #read({ target, replicas }: ServingTarget, traffic: readonly Traffic[] | null): Promise<Service> {
+  async #read({ target, replicas }: ServingTarget, traffic: readonly Traffic[] | null): Promise<ServiceAtLook> {
     const { clock } = this.#deps;
     const { family = [], sleepAfterMs = null, isPreview } = this.#relations.get(target) ?? {};
     const sleep = this.#deps.stored().get(target);
@@ -174,7 +174,7 @@ export class Sleeper {
   }
 
   /** Once the engine may stop some activations, the order keeps to them. Their successors must not be stopped. */
-  #enter(target: string, phase: Phase | null, current: readonly string[]): Promise<void> {
+  #enter(target: string, phase: SleepPhase | null, current: readonly string[]): Promise<void> {
     const since = new Date(this.#deps.clock.wallMs()).toISOString();
     const activations = this.#deps.stored().get(target)?.activations ?? [...current];
     return this.#deps.store(target, phase === null ? undefined : { phase, activations, since });

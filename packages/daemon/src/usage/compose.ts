@@ -2,7 +2,7 @@ import { type EngineApi, isStoppedByRestore } from '@idunn/authority';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { readRecord, readServicePlan } from '../records.ts';
-import type { SleepParts } from '../sleep/parts.ts';
+import type { SleepParts } from '../sleep/api.ts';
 import { Sampler } from './sampler.ts';
 
 export function composeSampler(
