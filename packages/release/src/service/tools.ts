@@ -1,5 +1,6 @@
 import { digestJson, type Outcome, ok, refused, seen } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import type { PinnedTool } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { compileAnyPlan, type PlanInputs } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
@@ -38,7 +39,7 @@ export async function compileWithTools(
   const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
   if (!checked.ok || asked.length === 0) return checked;
   const last = (await ports.served(target))?.plan;
-  const known = last?.tools ?? [];
+  const known = [...(last?.tools ?? []), ...(await toolsOfProduction(ports, inputs))];
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
   const tools = await ports.tools.provide({ target, asked, known, pins, network, progress, onInstall }, signal);
   if (!tools.ok) return tools;
@@ -48,6 +49,18 @@ export async function compileWithTools(
   const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
   const compiled = compileAnyPlan({ ...inputs, binding, hostFacts: { ...inputs.hostFacts, interpreters, programs } });
   return compiled.ok ? ok(withTools(compiled.value, tools.value, ports.tools.hasCompiler())) : compiled;
+}
+
+/** A preview and its servers start on production's pins, so they test its versions and wait for no registry. */
+export async function toolsOfProduction(
+  ports: Pick<ReleaseServicePorts, 'served'>,
+  { fleet, binding }: Pick<PlanInputs, 'fleet' | 'binding'>,
+): Promise<PinnedTool[]> {
+  const app = binding.binding.preview_of;
+  if (app === undefined) return [];
+  const targets = [app, ...(fleet.parts?.get(app) ?? []).map(({ target }) => target)];
+  const served = await Promise.all(targets.map((target) => ports.served(target)));
+  return served.flatMap((one) => one?.plan.tools ?? []);
 }
 
 /** The binding with the tools that a retained plan had. One that is gone is installed again, by the same digests. */
