@@ -53,7 +53,7 @@ import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
-import type { Previews } from '../previews/previews.ts';
+import type { Previews } from '../previews/api.ts';
 import type { RegionParts } from '../region/slot.ts';
 import type { PackageTransfers } from '../registry/transfers.ts';
 import type { RouteSettingsKeeper } from '../routes/settings.ts';

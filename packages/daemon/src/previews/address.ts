@@ -12,14 +12,14 @@ export const WEEK_MS = 7 * 86_400_000;
  */
 const ORDERS_LIMIT = { domain: 40, host: 4 };
 
-export interface Address {
+export interface PreviewAddress {
   readonly listen: ListenAddress;
   readonly redirect?: ListenAddress | undefined;
   readonly tls?: { readonly acme: true } | { readonly certificate: string; readonly key: string };
 }
 
 /** Previews share the port of the service's HTTPS route. Browsers trust `.localhost` without a certificate. */
-export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): Address {
+export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): PreviewAddress {
   const own = route?.driver === 'router' ? route : undefined;
   if (certificate === undefined && /(?:^|\.)localhost$/.test(domain))
     return { listen: listen ?? (own && !own.tls ? own.listen : { host: '127.0.0.1', port: 8_000 }) };
@@ -30,7 +30,7 @@ export function addressOf({ route }: Binding, { domain, listen, certificate, key
   return { listen: at, redirect: at.port === 443 ? { host: at.host, port: 80 } : undefined, tls };
 }
 
-export const previewUrl = (app: Binding, { listen, tls }: Address, host: string): string =>
+export const previewUrl = (app: Binding, { listen, tls }: PreviewAddress, host: string): string =>
   urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes: app.route?.prefixes } as never);
 
 /** The registrable domain. A page can read and set cookies for all of it, and browsers treat it as one site. */

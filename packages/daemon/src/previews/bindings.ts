@@ -14,7 +14,7 @@ import {
 import { parse, stringify } from 'smol-toml';
 import { followedVariables } from '../domains/host-variables.ts';
 import { settingOf } from '../variables/settings.ts';
-import type { Member } from './record.ts';
+import type { PreviewMember } from './record.ts';
 import { previewVariables, type SecretSource, withoutCredentials } from './variables.ts';
 
 type Table = Readonly<Record<string, unknown>>;
@@ -24,7 +24,7 @@ export interface PreviewOrder {
   readonly settings: PreviewSettings;
   readonly bindings: ReadonlyMap<string, BindingDocument>;
   /** The app is the first. */
-  readonly members: readonly Member[];
+  readonly members: readonly PreviewMember[];
   /** The keys of `[source]` that choose the commit. */
   readonly source: Table;
   /** The keys of `[route]` that say where and for whom the app serves. */
@@ -34,7 +34,7 @@ export interface PreviewOrder {
 }
 
 export interface GeneratedBinding {
-  readonly member: Member;
+  readonly member: PreviewMember;
   readonly bound: BindingDocument;
   /** It is built from the app's branch. */
   readonly sharesSource: boolean;
@@ -81,7 +81,7 @@ export function previewBindings(order: PreviewOrder, fileOf: (target: string) =>
   return ok(providersFirst(generated));
 }
 
-function ownServer({ members }: PreviewOrder, { target, server, root, port }: Member, file: string) {
+function ownServer({ members }: PreviewOrder, { target, server, root, port }: PreviewMember, file: string) {
   const [named, app] = [parseServer(server ?? ''), members[0]?.from ?? ''];
   const parsed = named && parseBinding(serverBinding({ ...named, app, target, stateRoot: root, port }).text, file);
   return parsed?.ok ? parsed.value : undefined;
@@ -96,7 +96,7 @@ interface Original {
   readonly secrets: Record<string, SecretSource>;
 }
 
-function copyOf(order: PreviewOrder, member: Member, { binding, document }: BindingDocument) {
+function copyOf(order: PreviewOrder, member: PreviewMember, { binding, document }: BindingDocument) {
   const [app, written] = [order.app.binding, parse(document.text)];
   const [original, isOwn] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
   const { source, registry, runner } = buildTables(original, order.settings);
@@ -159,7 +159,7 @@ function buildTables({ binding, written, secrets }: Original, { environment }: P
   };
 }
 
-function processTables({ binding, written, secrets }: Original, order: PreviewOrder, member: Member) {
+function processTables({ binding, written, secrets }: Original, order: PreviewOrder, member: PreviewMember) {
   const [{ app, settings, members }, isServer] = [order, binding.source.server !== undefined];
   const copyOfService = (target: string): string | undefined => members.find(({ from }) => from === target)?.target;
   const database = binding === app.binding ? databaseOf(binding, members) : null;
@@ -216,7 +216,7 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
 }
 
 /** The lines that lead to the server which stands in for a hosted database. `null` if there is none. */
-function databaseOf({ state }: Binding, members: readonly Member[]): { link: Table; secret: Table } | null {
+function databaseOf({ state }: Binding, members: readonly PreviewMember[]): { link: Table; secret: Table } | null {
   const [store, member] = [serverStoreOf(state), members.find(({ from }) => from === null)];
   const { kind } = parseServer(member?.server ?? '') ?? {};
   if (store === undefined || member === undefined || kind === undefined) return null;

@@ -3,17 +3,14 @@ import { type Command, lastServed, type Requester } from '@idunn/authority';
 import { lastWordsOf } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, risingId, Turns } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
-import type { ApiParts } from '../api/deps.ts';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
-import type { Drivers } from '../drivers.ts';
 import { resultOf } from '../new-service/add.ts';
 import { readRecord, readServicePlan } from '../records.ts';
+import type { PreviewDeps } from './deps.ts';
 
 const SEED_LIMIT_MS = 3_600_000;
 const OUTPUT_CHARACTERS = 16_384;
-
-export type DataDeps = Readonly<{ context: DaemonContext; drivers: Drivers; parts: ApiParts }>;
 
 interface DataOrder {
   /** The preview's target. */
@@ -30,10 +27,10 @@ export type CopiedData = Readonly<{ backup: string; takenAt: string; commit: str
 const turns = new Turns();
 
 /** Fills the stores of a preview that has never run. `commit` is production's, which the data fits. */
-export const copyData = (deps: DataDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> =>
+export const copyData = (deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> =>
   turns.take(order.from, () => copy(deps, order));
 
-async function copy(deps: DataDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
+async function copy(deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
   const { context, drivers, parts } = deps;
   const { from, settings, by, signal, progress } = order;
   const { scrub, neutralise, uploads } = settings;
@@ -57,7 +54,12 @@ async function copy(deps: DataDeps, order: DataCopyOrder): Promise<Outcome<Copie
   return restored.ok ? ok({ backup: file, takenAt: manifest.takenAt, commit }) : restored;
 }
 
-async function restore(deps: DataDeps, order: DataCopyOrder, file: string, commit: string): Promise<Outcome<unknown>> {
+async function restore(
+  deps: PreviewDeps,
+  order: DataCopyOrder,
+  file: string,
+  commit: string,
+): Promise<Outcome<unknown>> {
   const command = { kind: 'restore', file, fromService: order.from } as const;
   order.progress(`Loading the copy into ${order.into}`);
   const restored = await submit(deps, order, command);
@@ -70,7 +72,7 @@ async function restore(deps: DataDeps, order: DataCopyOrder, file: string, commi
 type Action = { kind: 'up'; ref: string } | { kind: 'restore'; file: string; fromService: string };
 
 /** Waits for the transaction's end even after an abort, because it reads the scrubbed file. */
-async function submit({ context: { machine }, parts: { engine } }: DataDeps, order: DataOrder, action: Action) {
+async function submit({ context: { machine }, parts: { engine } }: PreviewDeps, order: DataOrder, action: Action) {
   const { into, by, signal } = order;
   if (signal.aborted) return refused(refusal('preview-not-copied', `The copy into ${into} was interrupted.`));
   const command: Command = { ...by, ...action, target: into, operationId: risingId(machine.ids, machine.clock, 'op') };
@@ -94,14 +96,17 @@ async function liveRelease({ store, machines }: DaemonContext, target: string) {
 }
 
 /** The `source.server` that can load a service's data, such as "postgres:17". `null` if it has no store in a server. */
-export async function serverOf({ context, drivers, parts }: DataDeps, from: string): Promise<Outcome<string | null>> {
+export async function serverOf(
+  { context, drivers, parts }: PreviewDeps,
+  from: string,
+): Promise<Outcome<string | null>> {
   const state = (await new BackupKeeper(context, drivers, parts.engine).servedPlan(from))?.state;
   return state ? drivers.hosts.local.serverOf(state) : ok(null);
 }
 
 /** Runs a command in the running preview, as `idunn exec --with-lease` does. */
 export async function seedData(
-  { context, drivers, parts }: DataDeps,
+  { context, drivers, parts }: PreviewDeps,
   { into, argv, by, signal, progress }: DataOrder & { readonly argv: readonly string[] },
 ): Promise<Outcome<unknown>> {
   progress(`Seeding ${into}`);

@@ -3,11 +3,11 @@ import { digestJson } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
 import type { MigrationEffect } from '@idunn/schemas';
 import { branchOf, matches } from './names.ts';
-import type { PreviewRecord, Wish } from './record.ts';
+import type { PreviewRecord, PreviewWish } from './record.ts';
 
-export type Step = 'clear' | 'create' | 'deploy';
+export type PreviewStep = 'clear' | 'create' | 'deploy';
 
-export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progress'>): Step | null {
+export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progress'>): PreviewStep | null {
   const isReset = progress.stage !== 'absent' && progress.resets !== wish.resets;
   if (wish.isRemoved || isReset || progress.stage === 'partial') return 'clear';
   if (progress.revision === wish.revision) return null;
@@ -15,7 +15,7 @@ export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progr
 }
 
 /** Whether a step that began for one wish is of no use to a later one. A removal always runs to its end. */
-export const isOvertaken = (step: Step, begun: Wish, now: Wish): boolean =>
+export const isOvertaken = (step: PreviewStep, begun: PreviewWish, now: PreviewWish): boolean =>
   step !== 'clear' &&
   (now.isRemoved || now.resets !== begun.resets || (step === 'deploy' && now.commit !== begun.commit));
 
@@ -29,7 +29,7 @@ export function together(earlier: MigrationEffect | null, later: MigrationEffect
   return { oldVersionSurvives, pauseMs: isMeasured ? (earlier.pauseMs ?? 0) + (later.pauseMs ?? 0) : null };
 }
 
-export interface Origin {
+export interface OriginHeads {
   /** The commit of each ref. */
   readonly heads: ReadonlyMap<string, string>;
   /** The ref that production deploys. */
@@ -52,7 +52,7 @@ export const markOf = (ref: string, commit: string): string => digestJson([ref, 
  * until its branch moves. A pull request never moves by itself.
  */
 export function follow(
-  { heads, ownRef, seen }: Origin,
+  { heads, ownRef, seen }: OriginHeads,
   previews: readonly PreviewRecord[],
   { branches, max }: Pick<PreviewSettings, 'branches' | 'max'>,
 ): Changes {

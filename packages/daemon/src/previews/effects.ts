@@ -10,25 +10,25 @@ import { resultOf } from '../new-service/add.ts';
 import type { GeneratedBinding } from './bindings.ts';
 import { copyData, seedData } from './data.ts';
 import type { PreviewDeps } from './deps.ts';
-import { grant, type Production, revoke } from './grant.ts';
-import type { Effects, Journal } from './lifecycle.ts';
+import { grant, type PreviewedService, revoke } from './grant.ts';
+import type { Effects, PreviewJournal } from './lifecycle.ts';
 import { chooseMembers } from './members.ts';
 import { branchOf, titleOf } from './names.ts';
-import type { Member, PreviewRecord } from './record.ts';
+import type { PreviewMember, PreviewRecord } from './record.ts';
 
-export interface Work {
+export interface StepContext {
   readonly deps: PreviewDeps;
-  readonly journal: Journal;
+  readonly journal: PreviewJournal;
   /** Aborts when a later request makes the step useless. */
   readonly signal: AbortSignal;
   progress(text: string): void;
-  production(): Promise<Outcome<Production>>;
+  production(): Promise<Outcome<PreviewedService>>;
   usedPorts(): readonly number[];
 }
 
-export function effectsOf(work: Work): Effects {
+export function effectsOf(work: StepContext): Effects {
   const { deps, signal, progress } = work;
-  const withProduction = async <T>(use: (production: Production) => Promise<Outcome<T>>): Promise<Outcome<T>> => {
+  const withProduction = async <T>(use: (production: PreviewedService) => Promise<Outcome<T>>): Promise<Outcome<T>> => {
     const production = await work.production();
     return production.ok ? use(production.value) : production;
   };
@@ -61,7 +61,7 @@ async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promi
 }
 
 /** The copy starts on production's commit, so that the branch's migration runs as it later will in production. */
-async function fill(work: Work, record: PreviewRecord, production: Production) {
+async function fill(work: StepContext, record: PreviewRecord, production: PreviewedService) {
   const [{ deps, signal, progress }, { settings, app }] = [work, production];
   if (settings.data !== 'copy' || app.binding.state === undefined) return ok(null);
   const generated = await grant(deps, record, production, {});
@@ -84,7 +84,7 @@ async function fill(work: Work, record: PreviewRecord, production: Production) {
   });
 }
 
-async function deploy(work: Work, record: PreviewRecord, production: Production, operationId: string) {
+async function deploy(work: StepContext, record: PreviewRecord, production: PreviewedService, operationId: string) {
   const [{ deps, journal }, { ref, name, wish }] = [work, record];
   // The ref of a pull request may lead to a fork, so its binding admits the one commit that the operator named.
   const pinned = branchOf(ref) === null && { selection: 'pinned-object', commit: wish.commit };
@@ -112,7 +112,7 @@ function notesOn(generated: readonly GeneratedBinding[]): string[] {
 }
 
 async function up(
-  work: Work,
+  work: StepContext,
   { ref: branch, wish, service }: PreviewRecord,
   { member: { target, from }, bound }: GeneratedBinding,
   ref: string | null,
@@ -130,7 +130,7 @@ async function up(
 }
 
 /** Submits a command, and returns its transaction once that has succeeded. */
-async function run({ deps, journal, signal }: Work, command: Command): Promise<Outcome<string>> {
+async function run({ deps, journal, signal }: StepContext, command: Command): Promise<Outcome<string>> {
   const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
   if (signal.aborted && kind === 'up')
     return refused(refusal('work-aborted', 'A later request for the preview has replaced this one.'));
@@ -148,12 +148,15 @@ async function run({ deps, journal, signal }: Work, command: Command): Promise<O
   return refused(result?.refusal ?? refusal('daemon-failed', `${kind} of ${target} ended as ${result?.outcome}.`));
 }
 
-async function clear(work: Work, { name, wish, progress: { members } }: PreviewRecord): Promise<Outcome<unknown>> {
+async function clear(
+  work: StepContext,
+  { name, wish, progress: { members } }: PreviewRecord,
+): Promise<Outcome<unknown>> {
   const { context, drivers } = work.deps;
   work.progress('Removing its services and data');
   // The engine keeps a service that another one still needs, so that one gets its turn in a later round.
   for (let left = members; left.length > 0; ) {
-    const needed: Member[] = [];
+    const needed: PreviewMember[] = [];
     for (const member of left) {
       const removed = await removeMember(work, member, wish.by);
       if (removed.ok) continue;
@@ -167,7 +170,7 @@ async function clear(work: Work, { name, wish, progress: { members } }: PreviewR
   return ok('cleared');
 }
 
-async function removeMember(work: Work, member: Member, by: Requester): Promise<Outcome<unknown>> {
+async function removeMember(work: StepContext, member: PreviewMember, by: Requester): Promise<Outcome<unknown>> {
   const { context, parts } = work.deps;
   const { target } = member;
   const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps), ...by } as const;

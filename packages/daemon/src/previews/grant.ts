@@ -20,13 +20,13 @@ import { addressOf } from './address.ts';
 import { type GeneratedBinding, previewBindings } from './bindings.ts';
 import type { PreviewDeps } from './deps.ts';
 import { bindingFileOf } from './members.ts';
-import type { Member, PreviewRecord } from './record.ts';
+import type { PreviewMember, PreviewRecord } from './record.ts';
 import type { SecretSource } from './variables.ts';
 
 const PASSWORD = 'previews.password';
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
 
-export interface Production {
+export interface PreviewedService {
   readonly app: BindingDocument;
   readonly settings: PreviewSettings;
 }
@@ -46,7 +46,7 @@ export async function loginOf({ context: { secrets } }: PreviewDeps, service: st
 export async function grant(
   deps: PreviewDeps,
   record: PreviewRecord,
-  production: Production,
+  production: PreviewedService,
   source: Readonly<Record<string, string>>,
 ): Promise<Outcome<readonly GeneratedBinding[]>> {
   const { context } = deps;
@@ -123,7 +123,7 @@ async function valueOf({ drivers }: PreviewDeps, { binding }: BindingDocument, f
 }
 
 /** Deletes what `grant` made for a member whose service is removed. Safe to repeat. */
-export async function revoke(deps: PreviewDeps, { target, user, root }: Member, by: Requester): Promise<void> {
+export async function revoke(deps: PreviewDeps, { target, user, root }: PreviewMember, by: Requester): Promise<void> {
   const [{ context }, file] = [deps, bindingFileOf(deps, target)];
   await context.secrets.removeAll(target, by);
   await removeTree(root);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { nextStep } from './decide.ts';
-import { type Effects, type Journal, takeStep } from './lifecycle.ts';
-import { type Member, NO_PROGRESS, type PreviewRecord } from './record.ts';
+import { type Effects, type PreviewJournal, takeStep } from './lifecycle.ts';
+import { NO_PROGRESS, type PreviewMember, type PreviewRecord } from './record.ts';
 
 class Crash extends Error {}
 
@@ -49,7 +49,7 @@ function simulate(seed: number) {
   const effects: Effects = {
     newOperationId: () => `op${ids++}`,
     members: async () =>
-      fails() ? failure : ok(Array.from({ length: parts }, (_, at) => ({ target: `m${at}` }) as Member)),
+      fails() ? failure : ok(Array.from({ length: parts }, (_, at) => ({ target: `m${at}` }) as PreviewMember)),
     async fill(now) {
       assert.deepEqual([machine.data, machine.services.size], ['none', 0], 'a copy starts from nothing');
       grant(now);
@@ -87,7 +87,7 @@ function simulate(seed: number) {
       return ok(Object.assign(machine, { data: 'none', seeds: 0 }));
     },
   };
-  const journalOf = ({ wish }: PreviewRecord): Journal => ({
+  const journalOf = ({ wish }: PreviewRecord): PreviewJournal => ({
     async write(change) {
       moment();
       assert.ok(record);

@@ -1,14 +1,14 @@
 // Takes the steps of one preview. The record is written before each effect, so a new daemon can take the next (I6).
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
-import { type Step, together } from './decide.ts';
-import { type Member, NO_PROGRESS, type PreviewRecord, type Progress } from './record.ts';
+import { type PreviewStep, together } from './decide.ts';
+import { NO_PROGRESS, type PreviewMember, type PreviewProgress, type PreviewRecord } from './record.ts';
 
 export interface Effects {
   /** The recorded members, and a free name, user, directory and port for each new one. Creates nothing. */
-  members(record: PreviewRecord): Promise<Outcome<readonly Member[]>>;
+  members(record: PreviewRecord): Promise<Outcome<readonly PreviewMember[]>>;
   /** Gives a new preview its data. It runs no code of the branch. */
-  fill(record: PreviewRecord): Promise<Outcome<Progress['data']>>;
-  deploy(record: PreviewRecord, operationId: string): Promise<Outcome<Progress['migration']>>;
+  fill(record: PreviewRecord): Promise<Outcome<PreviewProgress['data']>>;
+  deploy(record: PreviewRecord, operationId: string): Promise<Outcome<PreviewProgress['migration']>>;
   /** Calls `begin` first, if there is a seed command. */
   seed(record: PreviewRecord, begin: () => Promise<unknown>): Promise<Outcome<unknown>>;
   /** Removes whatever exists of the members. Safe to repeat. */
@@ -16,28 +16,28 @@ export interface Effects {
   newOperationId(): string;
 }
 
-export interface Journal {
+export interface PreviewJournal {
   /** Writes these fields durably, and returns the record with the wish that the step began with. */
-  write(change: Partial<Progress>): Promise<PreviewRecord>;
+  write(change: Partial<PreviewProgress>): Promise<PreviewRecord>;
   /** Deletes the record, unless somebody wants the preview again. */
   forget(): Promise<void>;
 }
 
 /** A refusal of `create` or `deploy` is recorded, and ends that revision. One of `clear` is returned for a retry. */
 export async function takeStep(
-  step: Step,
+  step: PreviewStep,
   record: PreviewRecord,
   effects: Effects,
-  journal: Journal,
+  journal: PreviewJournal,
 ): Promise<Outcome<unknown>> {
   const done = await { clear, create, deploy }[step](record, effects, journal);
   if (done.ok) return done;
-  const failure = done.refusal as Refusal & Progress['failure'];
+  const failure = done.refusal as Refusal & PreviewProgress['failure'];
   await journal.write(step === 'clear' ? { failure } : { failure, revision: record.wish.revision, intent: null });
   return step === 'clear' ? done : ok('failed');
 }
 
-async function clear(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+async function clear(record: PreviewRecord, effects: Effects, journal: PreviewJournal): Promise<Outcome<unknown>> {
   const cleared = await effects.clear(await journal.write({ stage: 'partial' }));
   if (!cleared.ok) return cleared;
   const { revision, failure, deployment } = record.progress;
@@ -46,7 +46,7 @@ async function clear(record: PreviewRecord, effects: Effects, journal: Journal):
   return cleared;
 }
 
-async function create(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+async function create(record: PreviewRecord, effects: Effects, journal: PreviewJournal): Promise<Outcome<unknown>> {
   const members = await effects.members(await journal.write({ failure: null, deployment: null }));
   if (!members.ok) return members;
   const { resets } = record.wish;
@@ -54,7 +54,7 @@ async function create(record: PreviewRecord, effects: Effects, journal: Journal)
   return data.ok ? ok(await journal.write({ stage: 'filled', data: data.value })) : data;
 }
 
-async function deploy(record: PreviewRecord, effects: Effects, journal: Journal): Promise<Outcome<unknown>> {
+async function deploy(record: PreviewRecord, effects: Effects, journal: PreviewJournal): Promise<Outcome<unknown>> {
   const [{ revision }, { intent: earlier, stage, migration: before, data }] = [record.wish, record.progress];
   // The service may have got another part since the last push.
   const members = await effects.members(record);

@@ -8,7 +8,7 @@ import { serverOfStore } from '../fleet/apps.ts';
 import { serverOf } from './data.ts';
 import type { PreviewDeps } from './deps.ts';
 import { partName, titleOf } from './names.ts';
-import type { Member, PreviewRecord } from './record.ts';
+import type { PreviewMember, PreviewRecord } from './record.ts';
 
 /** Above the ports that `idunn add` and `init` choose, and below those that Linux gives to clients. */
 const FIRST_PORT = 17_000;
@@ -31,7 +31,7 @@ export async function chooseMembers(
   deps: PreviewDeps,
   { name, service, ref, progress }: PreviewRecord,
   { app, settings, usedPorts }: { app: Binding; settings: PreviewSettings; usedPorts: readonly number[] },
-): Promise<Outcome<readonly Member[]>> {
+): Promise<Outcome<readonly PreviewMember[]>> {
   const { fleet } = deps.context;
   const [members, store] = [[...progress.members], serverStoreOf(app.state)];
   const isHosted = store !== undefined && serverOfStore(app) === undefined;

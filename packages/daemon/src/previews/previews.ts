@@ -1,15 +1,15 @@
 // The previews of all services: their records, their requests one at a time, and the timers that follow branches.
-import type { Requester } from '@idunn/authority';
-import type { ChangePreviewRequest, Preview, PreviewList } from '@idunn/client';
-import { type Outcome, ok, pause, Turns } from '@idunn/kernel';
+import type { Preview } from '@idunn/client';
+import { ok, pause, Turns } from '@idunn/kernel';
 import { targetStatusOf } from '../api/views.ts';
 import { addressOf, previewUrl } from './address.ts';
+import type { Previews } from './api.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
 import { loginOf } from './grant.ts';
-import { Ledger } from './ledger.ts';
 import { branchOf, pullOf } from './names.ts';
 import { FOLLOWED_KIND, followedSchema, PREVIEW_KIND, type PreviewRecord, previewSchema } from './record.ts';
+import { RecordCache } from './record-cache.ts';
 import { changePreview, lookAt, type PreviewState, previewsOf } from './requests.ts';
 import { PreviewRunner, productionOf } from './runner.ts';
 
@@ -18,15 +18,6 @@ const LOOK_MS = 60_000;
 /** The longest that a list waits for a change. */
 const WAIT_MS = 20_000;
 
-export interface Previews {
-  list(service: string, after: string | undefined, signal: AbortSignal): Promise<Outcome<PreviewList>>;
-  change(service: string, request: ChangePreviewRequest, by: Requester): Promise<Outcome<string>>;
-  /** Looks at the service's origin now, and from then on regularly. */
-  look(service: string): void;
-  has(service: string): boolean;
-  stop(): void;
-}
-
 export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   const { store, machine, fleet, log } = deps.context;
   let [version, next] = [machine.ids.fresh('v'), new AbortController()];
@@ -34,8 +25,8 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     next.abort();
     [version, next] = [machine.ids.fresh('v'), new AbortController()];
   }
-  const records = await Ledger.open(store, PREVIEW_KIND, previewSchema);
-  const followed = await Ledger.open(store, FOLLOWED_KIND, followedSchema);
+  const records = await RecordCache.open(store, PREVIEW_KIND, previewSchema);
+  const followed = await RecordCache.open(store, FOLLOWED_KIND, followedSchema);
   const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, changed) };
   const [turns, queued] = [new Turns(), new Set<string>()];
   const [timers, warnings] = [new Map<string, () => void>(), new Map<string, readonly string[]>()];

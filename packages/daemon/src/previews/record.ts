@@ -14,7 +14,7 @@ const member = z.strictObject({
   /** The port on loopback at which the other members call it. */
   port: z.number(),
 });
-export type Member = z.infer<typeof member>;
+export type PreviewMember = z.infer<typeof member>;
 
 /** What operators and pushes ask for. Only they write it. */
 const wish = z.strictObject({
@@ -29,7 +29,7 @@ const wish = z.strictObject({
   maxAgeMs: z.number(),
   by: z.strictObject({ actor: z.string(), tenant: z.string() }),
 });
-export type Wish = z.infer<typeof wish>;
+export type PreviewWish = z.infer<typeof wish>;
 
 /** How far Idunn has got. Only the lifecycle writes it. */
 const progress = z.strictObject({
@@ -48,7 +48,7 @@ const progress = z.strictObject({
   deployment: preview.shape.deployment,
   failure: preview.shape.failure,
 });
-export type Progress = z.infer<typeof progress>;
+export type PreviewProgress = z.infer<typeof progress>;
 
 /** It has no field `target`, so that it outlasts the removal of the preview's services. */
 export const previewSchema = z.strictObject({
@@ -86,7 +86,7 @@ export const FOLLOWED_KIND: RecordKind = {
   versions: { 'idunn.followed-branches/v1': followedSchema },
 };
 
-export const NO_PROGRESS: Progress = {
+export const NO_PROGRESS: PreviewProgress = {
   stage: 'absent',
   revision: 0,
   resets: 0,

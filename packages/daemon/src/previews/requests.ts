@@ -7,25 +7,25 @@ import { recordGrant } from '../new-service/add.ts';
 import { addressOf, WEEK_MS, whyNoCertificate, whySameSite } from './address.ts';
 import { follow, markOf } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
-import type { Production } from './grant.ts';
-import type { Ledger } from './ledger.ts';
+import type { PreviewedService } from './grant.ts';
 import { branchOf, previewName, refOfBranch, refsOfPull, titleOf } from './names.ts';
 import { type FollowedRecord, NO_PROGRESS, type PreviewRecord } from './record.ts';
+import type { RecordCache } from './record-cache.ts';
 import { type PreviewRunner, productionOf } from './runner.ts';
 
 const FETCH_MS = 60_000;
 const FOLLOWER = { actor: 'previews', tenant: 'local' };
 
 export interface PreviewState extends PreviewDeps {
-  readonly records: Ledger<PreviewRecord>;
-  readonly followed: Ledger<FollowedRecord>;
+  readonly records: RecordCache<PreviewRecord>;
+  readonly followed: RecordCache<FollowedRecord>;
   readonly runner: PreviewRunner;
 }
 
 export const previewsOf = ({ records }: PreviewState, service: string): PreviewRecord[] =>
   records.all().filter((one) => one.service === service);
 
-const headsOf = ({ drivers }: PreviewState, { app: { binding } }: Production, refs: readonly string[]) =>
+const headsOf = ({ drivers }: PreviewState, { app: { binding } }: PreviewedService, refs: readonly string[]) =>
   drivers.source.heads({ target: binding.target, origin: binding.source.origin, refs }, AbortSignal.timeout(FETCH_MS));
 
 const noteFollowed = ({ followed }: PreviewState, target: string, change: (now: FollowedRecord) => object) =>
@@ -79,7 +79,7 @@ export async function changePreview(
 
 async function want(
   state: PreviewState,
-  production: Production,
+  production: PreviewedService,
   { ref, commit, resets }: { readonly ref: string; readonly commit: string; readonly resets: 0 | 1 },
   by: Requester,
 ): Promise<Outcome<string>> {
@@ -123,7 +123,7 @@ async function want(
   return ok(name);
 }
 
-function whyFull(state: PreviewState, { app: { binding }, settings: { max } }: Production): Refusal | null {
+function whyFull(state: PreviewState, { app: { binding }, settings: { max } }: PreviewedService): Refusal | null {
   if (previewsOf(state, binding.target).filter(({ wish }) => !wish.isRemoved).length < max) return null;
   return refusal('preview-limit', `${binding.target} has as many previews as previews.max allows: ${max}.`);
 }

@@ -1,21 +1,21 @@
 // Brings each preview to what its record asks for.
 import { messageOf, type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { addressOf, previewUrl } from './address.ts';
-import { isOvertaken, nextStep, type Step } from './decide.ts';
+import { isOvertaken, nextStep, type PreviewStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
 import { effectsOf } from './effects.ts';
-import type { Production } from './grant.ts';
-import type { Ledger } from './ledger.ts';
-import { type Effects, type Journal, takeStep } from './lifecycle.ts';
-import type { PreviewRecord, Wish } from './record.ts';
+import type { PreviewedService } from './grant.ts';
+import { type Effects, type PreviewJournal, takeStep } from './lifecycle.ts';
+import type { PreviewRecord, PreviewWish } from './record.ts';
+import type { RecordCache } from './record-cache.ts';
 
 interface Running {
   abort: AbortController;
-  begun?: { readonly step: Step; readonly wish: Wish };
+  begun?: { readonly step: PreviewStep; readonly wish: PreviewWish };
   step: string;
 }
 
-export async function productionOf({ context }: PreviewDeps, service: string): Promise<Outcome<Production>> {
+export async function productionOf({ context }: PreviewDeps, service: string): Promise<Outcome<PreviewedService>> {
   const reading = await context.fleet.readFor(service);
   if (!reading.ok) return reading;
   const app = reading.value.fleet.bindings.get(service);
@@ -26,13 +26,13 @@ export async function productionOf({ context }: PreviewDeps, service: string): P
 
 export class PreviewRunner {
   readonly #deps: PreviewDeps;
-  readonly #records: Ledger<PreviewRecord>;
+  readonly #records: RecordCache<PreviewRecord>;
   readonly #changed: () => void;
   readonly #running = new Map<string, Running>();
   readonly #turns = new Turns();
   #isStopped = false;
 
-  constructor(deps: PreviewDeps, records: Ledger<PreviewRecord>, changed: () => void) {
+  constructor(deps: PreviewDeps, records: RecordCache<PreviewRecord>, changed: () => void) {
     [this.#deps, this.#records, this.#changed] = [deps, records, changed];
   }
 
@@ -75,7 +75,7 @@ export class PreviewRunner {
   }
 
   /** A small server has room for one build at a time, and for one removal, which wakes a database server. */
-  async #inTurn(name: string, step: Step, running: Running): Promise<Outcome<unknown> | null> {
+  async #inTurn(name: string, step: PreviewStep, running: Running): Promise<Outcome<unknown> | null> {
     const { signal } = running.abort;
     const left = Promise.withResolvers<null>();
     const leave = (): void => left.resolve(null);
@@ -87,7 +87,7 @@ export class PreviewRunner {
     return Promise.race([turn, left.promise]);
   }
 
-  async #take(name: string, step: Step, running: Running): Promise<Outcome<unknown> | null> {
+  async #take(name: string, step: PreviewStep, running: Running): Promise<Outcome<unknown> | null> {
     const [deps, record] = [this.#deps, this.#records.get(name)];
     if (record === undefined || nextStep(record) !== step) return null;
     const journal = this.#journalOf(record);
@@ -126,7 +126,7 @@ export class PreviewRunner {
     });
   }
 
-  #journalOf({ name, wish }: PreviewRecord): Journal {
+  #journalOf({ name, wish }: PreviewRecord): PreviewJournal {
     const update = async (change: (now: PreviewRecord) => PreviewRecord | undefined) => {
       if (this.#isStopped) throw new Error('the daemon is stopping');
       return this.#records.update(name, (now) => now && change(now)).finally(this.#changed);

@@ -1,7 +1,7 @@
 import { recordsOf } from '@idunn/authority';
 import type { ApiParts } from '../api/deps.ts';
+import type { Previews } from './api.ts';
 import type { PreviewDeps } from './deps.ts';
-import type { Previews } from './previews.ts';
 import { PREVIEW_KIND } from './record.ts';
 
 export interface PreviewSlot {

@@ -10,7 +10,7 @@ export type SecretSource =
   | { readonly kind: 'stand-in'; readonly secret: string }
   | { readonly kind: 'stand-in'; readonly text: string };
 
-export interface Variables {
+export interface PreviewVariables {
   readonly environment: Record<string, BoundVariable>;
   readonly secrets: Record<string, SecretSource>;
   /** The names that got a random value, and those that got none. */
@@ -40,8 +40,8 @@ interface Surroundings {
 export function previewVariables(
   variables: Binding['environment'],
   { tables, links, overrides, standIn }: Surroundings,
-): Variables {
-  const found: Variables = { environment: {}, secrets: {}, random: [], missing: [] };
+): PreviewVariables {
+  const found: PreviewVariables = { environment: {}, secrets: {}, random: [], missing: [] };
   const give = (name: string, source: SecretSource, always: boolean): void => {
     const secret = `${source.kind}.${name}`.slice(0, 100);
     found.secrets[secret] = source;

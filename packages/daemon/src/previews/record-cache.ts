@@ -3,7 +3,7 @@ import { type RecordKind, type RecordStore, StoreFault, Turns } from '@idunn/ker
 import type { z } from 'zod';
 
 /** All records of one kind, in memory. A change is durable before anybody can read it. */
-export class Ledger<T extends object> {
+export class RecordCache<T extends object> {
   readonly #store: Pick<RecordStore, 'commit'>;
   readonly #kind: RecordKind;
   readonly #records: Map<string, T>;
@@ -13,9 +13,13 @@ export class Ledger<T extends object> {
     [this.#store, this.#kind, this.#records] = [store, kind, records];
   }
 
-  static async open<T extends object>(store: RecordStore, kind: RecordKind, schema: z.ZodType<T>): Promise<Ledger<T>> {
+  static async open<T extends object>(
+    store: RecordStore,
+    kind: RecordKind,
+    schema: z.ZodType<T>,
+  ): Promise<RecordCache<T>> {
     const stored = await recordsOf(store, kind, null);
-    return new Ledger(store, kind, new Map(stored.map(({ key, value }) => [key.id, schema.parse(value)])));
+    return new RecordCache(store, kind, new Map(stored.map(({ key, value }) => [key.id, schema.parse(value)])));
   }
 
   get(id: string): T | undefined {
