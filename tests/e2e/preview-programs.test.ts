@@ -37,7 +37,8 @@ if (EXPECTED === 'nothing' && reached.length > 0) process.exit(1);
 process.on('SIGTERM', () => process.exit(0));
 const redis = (command) => {
   const url = new URL(REDIS);
-  return text(connect(url.port, url.hostname).on('connect', function () { this.write('AUTH ' + url.password + '\\r\\n' + command + '\\r\\nQUIT\\r\\n'); }));
+  const lines = 'AUTH ' + url.password + '\\r\\n' + command + '\\r\\nQUIT\\r\\n';
+  return text(connect(url.port, url.hostname).on('connect', function () { this.write(lines); }));
 };
 const sql = (query) => execFileSync(PSQL, ['-Atc', query, DATABASE_URL]);
 if (part === 'release' && REDIS) sql('CREATE TABLE IF NOT EXISTS answer AS SELECT 42'), await redis('PING');

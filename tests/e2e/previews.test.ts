@@ -188,7 +188,9 @@ test('previews come, change and go with their branches', { skip: skip || NO_PEBB
     await addSite(
       fleet,
       'docs',
-      `listen = { port = ${ports.tlsPort - 1} }\n[previews]\ndomain = "docs.example"\nlisten = { port = ${ports.tlsPort} }`,
+      `listen = { port = ${ports.tlsPort - 1} }
+[previews]
+domain = "docs.example"\nlisten = { port = ${ports.tlsPort} }`,
     );
     git(join(fleet.work, 'docs'), 'branch', 'draft');
     const { code, out, err } = await fleet.idunn('preview', 'up', 'draft', '--service', 'docs', '--json');

@@ -11,6 +11,8 @@ const STORED_FROM = /^packages\/(?:authority|drivers|host|machine|release)\//;
 /** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
 const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'container-root-unmapped': 'needs workload.container_root',
+  'isolation-unavailable': 'needs preview_of',
+  'scrub-failed': 'needs previews.data',
   'mysql-busy': 'needs state.mysql',
   'mysql-copy-failed': 'needs state.mysql',
   'mysql-programs-missing': 'needs state.mysql',

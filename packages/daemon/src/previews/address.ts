@@ -65,7 +65,8 @@ export function whyNoCertificate(
   const counted = same.length >= ORDERS_LIMIT.host ? same : recent.length >= ORDERS_LIMIT.domain ? recent : [];
   if (counted.length === 0) return null;
   const until = new Date(Math.min(...counted.map(({ atMs }) => atMs)) + WEEK_MS).toISOString();
-  const reason = `Previews have had ${counted.length} certificates for ${counted === same ? host : siteOf(host)} this week.`;
+  const name = counted === same ? host : siteOf(host);
+  const reason = `Previews have had ${counted.length} certificates for ${name} this week.`;
   return refusal('preview-limit', `${reason} Let’s Encrypt would soon refuse more.`, {
     remedy: `Wait until ${until}, or ${files}.`,
   });

@@ -25,8 +25,11 @@ token = { secret = "git-token" }
 poll = "1m"
 [runner.build]
 kind = "bubblewrap"
-environment = { PATH = "/usr/bin", NPM_TOKEN = { secret = "npm" }, GEM_TOKEN = "hunter2", PIP_INDEX_URL = "https://u:hunter2@pypi.example/" }
 mount = [{ source = "/srv/cache" }]
+[runner.build.environment]
+NPM_TOKEN = { secret = "npm" }
+GEM_TOKEN = "hunter2"
+PIP_INDEX_URL = "https://u:hunter2@pypi.example/"
 [state]
 id = "live"
 root = "/srv/shop"

@@ -78,7 +78,7 @@ export async function grant(
   );
   const { faults } = bindTogether([...others, ...own]);
   if (faults[0] !== undefined) {
-    const remedy = `Name another port in the binding of ${record.service}: listen = { host = "0.0.0.0", port = 8443 } in [previews].`;
+    const remedy = 'Name another port in [previews], such as listen = { host = "0.0.0.0", port = 8443 }.';
     return refused(
       refusal('preview-name-taken', `The preview cannot have its address: ${faults[0].message}.`, { remedy }),
     );

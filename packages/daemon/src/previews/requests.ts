@@ -60,7 +60,8 @@ export async function changePreview(
   if (!heads.ok) return heads;
   const [ref, head] = [...heads.value].find(([one]) => wanted.includes(one)) ?? [];
   if (ref === undefined || head === undefined) {
-    const reason = `${production.value.app.binding.source.origin} has no ${pull ? '' : 'branch '}${titleOf(refs[0] ?? '')}.`;
+    const { origin } = production.value.app.binding.source;
+    const reason = `${origin} has no ${pull ? '' : 'branch '}${titleOf(refs[0] ?? '')}.`;
     return refused(refusal('source-ref-missing', reason, { remedy: 'Check the name, and push it there first.' }));
   }
   // A fork's author could make another commit with the same first digits.

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
-import { MADE_FILES, PLACES, STEP_USER } from './places.ts';
-import { isBelow, type Shown } from './view.ts';
+import { MADE_FILES, PLACES, STEP_USER } from '../../system/sandbox/places.ts';
+import { isBelow, type Shown } from '../../system/sandbox/view.ts';
 
 /** Descriptors that bubblewrap is started with, beyond the standard three. */
 export const DESCRIPTORS = { words: 3, status: 4, seccomp: 5, made: 6 } as const;

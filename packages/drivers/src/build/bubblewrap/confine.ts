@@ -3,6 +3,8 @@ import { relative } from 'node:path';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { BubblewrapGrant, StepLimits } from '@idunn/release';
 import { groupsOf } from '../../system/linux/devices.ts';
+import { installationsOf } from '../../system/sandbox/installations.ts';
+import { covers, placeProgram, type Shown, systemView } from '../../system/sandbox/view.ts';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
 import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
 import { stepMark, stepRun } from '../runner/environment.ts';
@@ -13,10 +15,8 @@ import { egressShown, throughEgress } from './egress/inside.ts';
 import { type Egress, openEgress } from './egress/proxy.ts';
 import { type GroupDeps, StepGroup } from './group.ts';
 import { InitProcess } from './init-process.ts';
-import { installationsOf } from './installations.ts';
 import { type Launcher, launchSandbox } from './launch.ts';
 import type { SandboxStatus } from './status.ts';
-import { covers, placeProgram, type Shown, systemView } from './view.ts';
 
 export interface SandboxDeps extends Launcher {
   readonly groups: GroupDeps;

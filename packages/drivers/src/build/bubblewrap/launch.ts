@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { backgroundWork, onlyThese, withNothing } from '@idunn/kernel/helper';
+import { MADE_FILES } from '../../system/sandbox/places.ts';
 import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, sandboxWords } from './argv.ts';
 import type { StepGroup } from './group.ts';
-import { MADE_FILES } from './places.ts';
 import { readStatus, type SandboxStatus } from './status.ts';
 
 export interface Launcher {

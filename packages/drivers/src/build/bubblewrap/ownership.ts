@@ -1,8 +1,8 @@
 import { lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
 import { giveWay, type RunRequest } from '@idunn/release';
+import { STEP_USER } from '../../system/sandbox/places.ts';
 import type { StepUser } from '../runner/step-user.ts';
-import { STEP_USER } from './places.ts';
 
 const SLASH = Buffer.from('/');
 

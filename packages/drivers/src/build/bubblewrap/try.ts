@@ -3,11 +3,11 @@ import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { StepLimits } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { whyUnable } from '../../system/sandbox/unable.ts';
+import { systemView } from '../../system/sandbox/view.ts';
 import { type Privilege } from './argv.ts';
 import { findGroupDeps, StepGroup } from './group.ts';
 import { launchSandbox } from './launch.ts';
 import { seccompFilter } from './seccomp.ts';
-import { systemView } from './view.ts';
 
 export interface SandboxAbilities {
   /**

@@ -4,10 +4,10 @@ import { type ContainerSpec, confined } from '../../runtime/containers/index.ts'
 import { ownNode } from '../../runtime/containers/own-node.ts';
 import { KILLED_FIRST } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
+import { PLACES } from '../../system/sandbox/places.ts';
+import { covers, type Shown } from '../../system/sandbox/view.ts';
 import { egressShown, throughEgress } from '../bubblewrap/egress/inside.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
-import { PLACES } from '../bubblewrap/places.ts';
-import { covers, type Shown } from '../bubblewrap/view.ts';
 import { environmentInside, limitsBeside } from '../runner/confined.ts';
 import type { StepContext } from '../runner/confinement.ts';
 import { makeRecord } from './record.ts';

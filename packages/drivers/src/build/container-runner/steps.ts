@@ -1,8 +1,8 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ContainerGrant, DockerfileGrant } from '@idunn/release';
 import { ContainerEngine, type ContainerSpec } from '../../runtime/containers/index.ts';
+import { STEP_USER } from '../../system/sandbox/places.ts';
 import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
-import { STEP_USER } from '../bubblewrap/places.ts';
 import { startBuild } from '../dockerfile/build.ts';
 import { removeLayers } from '../dockerfile/layers.ts';
 import { giveStage } from '../runner/confined.ts';

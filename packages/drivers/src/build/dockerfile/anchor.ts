@@ -2,8 +2,8 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DockerfileGrant } from '@idunn/release';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
 import { emptyImage, ownNode } from '../../runtime/containers/own-node.ts';
+import { STEP_USER } from '../../system/sandbox/places.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
-import { STEP_USER } from '../bubblewrap/places.ts';
 import { addToBackground, createLimited } from '../container-runner/create.ts';
 import { forwarderIn } from '../container-runner/spec.ts';
 

@@ -1,7 +1,7 @@
 import type { ConfinedGrant, StepLimits } from '@idunn/release';
+import { PLACES, STEP_USER } from '../../system/sandbox/places.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
-import { PLACES, STEP_USER } from '../bubblewrap/places.ts';
 import type { StepContext } from './confinement.ts';
 import { stepEnvironment } from './environment.ts';
 

@@ -1,8 +1,8 @@
 import { existsSync, globSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { installationsOf } from '../../build/bubblewrap/installations.ts';
-import { covers, isBelow, type Shown, systemView } from '../../build/bubblewrap/view.ts';
 import { findBubblewrap } from './find.ts';
+import { installationsOf } from './installations.ts';
+import { covers, isBelow, type Shown, systemView } from './view.ts';
 
 /** What languages and servers read at run time, beyond what a build step sees. */
 const SETTINGS = [

@@ -80,7 +80,8 @@ export async function withRelays(
   const { login, launch, forwards: standIns = [] } = request;
   const live = login?.socket === undefined && (containerOf(launch) || launch.isolated) ? login : undefined;
   if (live !== undefined && socketOf(live.url) !== null) {
-    const reason = `The URL of ${request.target}'s PostgreSQL server names a Unix socket, which a container or a preview lacks.`;
+    const lacking = 'a container or a preview lacks';
+    const reason = `The URL of ${request.target}'s PostgreSQL server names a Unix socket, which ${lacking}.`;
     return refused(refusal('postgres-login-unfit', reason, { remedy: 'Store a URL with the host 127.0.0.1 instead.' }));
   }
   if (!hasOwnNetwork(launch) && !isOffline) return ok(request);
