@@ -187,7 +187,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   export: null,
   signer: { binding: { signer: { public_key: KEY } } },
   keys: null,
-  previews: { binding: { previews: { domain: 'preview.example.org' } } },
+  previews: { ...routed({}), binding: { ...routed({}).binding, previews: { domain: 'preview.example.org' } } },
   adopt: null,
   tenant: { binding: { tenant: 'acme' } },
   steward: { binding: { steward: { user: 'steward', store: '/home/steward/store' } } },
