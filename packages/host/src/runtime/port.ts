@@ -48,7 +48,7 @@ export interface LinuxDrivers {
   readonly containers: Containers;
   /** Starts a real sandbox, as the runner of a step would. */
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
-  whyNotIsolated(): Promise<Refusal | null>;
+  readonly whyNotIsolated: () => Promise<Refusal | null>;
   /** Checks that the program behind a driver is there and usable. */
   readonly tryDriver: (driver: MachineManager) => Promise<DriverTrial>;
   /** Removes, in the background, the build containers that a crash left. */

@@ -72,7 +72,8 @@ export async function isolatedNamespace(
     writable: view.value,
     temporary: await makeTemporary(options.roots, activation),
     shown: [
-      ...[process.execPath, packageOf(import.meta.filename)],
+      process.execPath,
+      packageOf(import.meta.filename),
       ...(options.probeServer ? ownProgram(options.probeServer, {}).read : []),
       ...(request.compiled ?? []),
       ...(observer === null ? [] : [dirname(observer.socket)]),
