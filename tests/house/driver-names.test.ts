@@ -49,6 +49,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'release/plan/admit.ts': 1,
     'release/plan/check-grants.ts': 1,
     'release/plan/features.ts': 1,
+    'release/plan/isolation.ts': 3,
     'release/plan/links.ts': 1,
     'replication/packages/floor.ts': 2,
   },
