@@ -7,6 +7,7 @@ import { idunnEntries } from './idunn.ts';
 import { managerEntries, managerVersions } from './managers.ts';
 import type { Measured, Samples } from './outcome.ts';
 import { pairEntries, pairVersions } from './pairs.ts';
+import { slowStart } from './slow-start.ts';
 import { killedMs, underLoad, upMs } from './trials.ts';
 
 /** Beyond the least, a round begins only if it should end within `untilMs` of the start. */
@@ -64,6 +65,7 @@ const measured = await withScope<Measured>(async (scope) => {
     tookMs = performance.now() - begunMs;
     console.error(`round ${round + 1} took ${Math.round(tookMs / 1_000)} s`);
   }
-  return { versions: { ...pairVersions(), ...managerVersions() }, all };
+  const slow = await slowStart(fleet, form === QUICK).catch((error: unknown) => String(error).split('\n')[0] ?? '');
+  return { versions: { ...pairVersions(), ...managerVersions() }, all, slow };
 });
 process.stdout.write(`${JSON.stringify(measured)}\n`, () => process.exit(0));

@@ -34,7 +34,8 @@ function contest({ quick, note }: Run): Promise<Measured> {
     const [said] = await Promise.all([text(child.stdout), closed]);
     if (child.exitCode !== 0) throw new Error('The contest failed; its last lines say why.');
     const measured = JSON.parse(said) as Measured;
-    if (measured.all.some(({ failure }) => failure !== undefined)) process.exitCode = 1;
+    const hasFailed = measured.all.some(({ failure }) => failure !== undefined) || typeof measured.slow === 'string';
+    if (hasFailed) process.exitCode = 1;
     return measured;
   });
 }

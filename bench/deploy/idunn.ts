@@ -14,8 +14,28 @@ const KINDS = {
   },
 };
 
-export async function enter(fleet: Fleet, target: keyof typeof KINDS, port: number): Promise<Contestant> {
-  const { service, health, binding } = KINDS[target];
+interface Kind {
+  readonly service: string;
+  readonly health: string;
+  readonly binding: string;
+  /** More lines of the binding's `[state]`. */
+  readonly state?: string;
+}
+
+/** The unmodified program with a slow start, and with `shared_writers`. */
+export const enterSharing = (fleet: Fleet, port: number, startMs: number): Promise<Contestant> =>
+  enterAs(fleet, 'sharing', port, {
+    ...KINDS.unmodified,
+    service: KINDS.unmodified.service.replace('"PORT"', '"PORT", "START_MS"'),
+    binding: `${KINDS.unmodified.binding}\nSTART_MS = "${startMs}"`,
+    state: 'shared_writers = true\n',
+  });
+
+export const enter = (fleet: Fleet, target: keyof typeof KINDS, port: number): Promise<Contestant> =>
+  enterAs(fleet, target, port, KINDS[target]);
+
+async function enterAs(fleet: Fleet, target: string, port: number, kind: Kind): Promise<Contestant> {
+  const { service, health, binding, state = '' } = kind;
   const root = join(fleet.work, target);
   mkdirSync(root);
   if (target === 'embedded') {
@@ -29,7 +49,7 @@ export async function enter(fleet: Fleet, target: keyof typeof KINDS, port: numb
     service: `${service}\ninterpreter = "node"\nprotocol = "http"\nrouted = true`,
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     recipe: STATE,
-    binding: `\n${binding}\n\n[state]\nroot = "${root}"\n`,
+    binding: `\n${binding}\n\n[state]\nroot = "${root}"\n${state}`,
   });
   const up = async (): Promise<void> => {
     const { outcome } = await fleet.up(target);

@@ -11,9 +11,16 @@ export interface Samples extends Omit<Entry, 'enter'> {
   failure?: string;
 }
 
+export interface SlowStart {
+  readonly startMs: number;
+  readonly each: readonly { readonly name: string; readonly waitsMs: readonly number[] }[];
+}
+
 export interface Measured {
   readonly versions: Readonly<Record<string, string>>;
   readonly all: readonly Samples[];
+  /** A text says why that part failed. */
+  readonly slow?: SlowStart | string;
 }
 
 const total = ({ deployments }: Samples, of: (one: Deployment) => number): number =>
@@ -46,11 +53,16 @@ function conditionOf(one: Samples): string {
   ].join(' ');
 }
 
-export function outcomeOf({ versions, all }: Measured): Outcome {
+export function outcomeOf({ versions, all, slow }: Measured): Outcome {
   const ran = all.filter(({ missing, failure }) => missing === false && failure === undefined);
   const figures = FIGURES.flatMap(([name, unit, samplesOf]): readonly Figure[] =>
     ran.map((one) => ({ name, of: one.name, unit, samples: samplesOf(one) })),
   ).filter(({ samples }) => samples.length > 0);
   const load = `Deployments of each under ${CLIENTS} clients: ${ran[0]?.deployments.length}. Counts are their totals.`;
-  return { figures, versions, conditions: [load, ...all.map(conditionOf)] };
+  const conditions = [load, ...all.map(conditionOf)];
+  if (typeof slow === 'string') conditions.push(`**The slow start** FAILED, and has no figures: ${slow}`);
+  if (typeof slow !== 'object') return { figures, versions, conditions };
+  const name = `longest wait, start of ${slow.startMs / 1_000} s`;
+  const waits = slow.each.map((one) => ({ name, of: one.name, unit: 'ms', samples: one.waitsMs }));
+  return { figures: [...figures, ...waits], versions, conditions };
 }

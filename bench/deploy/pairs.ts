@@ -12,6 +12,7 @@ async function pair(
   home: string,
   port: number,
   switchTo: (to: number, version: number) => Promise<unknown>,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<Contestant> {
   const database = join(home, 'events.db');
   const started: ReturnType<typeof start>[] = [];
@@ -19,7 +20,7 @@ async function pair(
     const program = join(install(home, version), 'plain.js');
     return Promise.resolve(async () => {
       const [old, to] = [started.at(-1), port + 1 + (started.length % 2)];
-      started.push(start([process.execPath, program], { PORT: String(to), DATABASE_PATH: database }));
+      started.push(start([process.execPath, program], { PORT: String(to), DATABASE_PATH: database, ...variables }));
       await switchTo(to, version);
       if (old?.kill('SIGTERM')) await once(old, 'exit');
     });
@@ -28,13 +29,14 @@ async function pair(
   return { port, database, prepare };
 }
 
-async function enterKamal(home: string, port: number): Promise<Contestant> {
+export async function enterKamal(home: string, port: number, variables = {}): Promise<Contestant> {
   mkdirSync(home);
   const env = { PATH: process.env['PATH'], HOME: home, XDG_RUNTIME_DIR: home };
   start(['kamal-proxy', 'run', `--http-port=${port}`, `--https-port=${port + 3}`], env);
   await soon('kamal-proxy takes commands', () => existsSync(join(home, 'kamal-proxy.sock')));
   const health = ['--health-check-path=/version', `--health-check-interval=${HEALTH_INTERVAL}`];
-  return pair(home, port, (to) => run(['kamal-proxy', 'deploy', 'web', `--target=127.0.0.1:${to}`, ...health], env));
+  const deploy = (to: number) => run(['kamal-proxy', 'deploy', 'web', `--target=127.0.0.1:${to}`, ...health], env);
+  return pair(home, port, deploy, variables);
 }
 
 async function enterNginx(home: string, port: number): Promise<Contestant> {

@@ -73,6 +73,27 @@ export async function underLoad(one: Contestant, version: number): Promise<Deplo
   };
 }
 
+/** Few enough to leave the cores to the deployment, so that a wait is the switch's and not the queue's. */
+export const VISITORS = { clients: 8, restMs: 20 } as const;
+
+/** The slowest request from before the command until after the old process has ended. A failed request throws. */
+export async function longestWaitMs(one: Contestant, version: number): Promise<number> {
+  const command = await one.prepare(version);
+  const load = new Load({ port: one.port, ...VISITORS, name: `v${version}` });
+  const margin = (enough = load.acked + LEAST_WRITES) => soon('the load is acknowledged', () => load.acked >= enough);
+  try {
+    await margin();
+    await deploy(one, command, () => Promise.resolve());
+    await margin();
+  } finally {
+    await load.stop();
+  }
+  const { failures, latenciesMs } = await load.stop();
+  if (failures.length > 0) throw new Error(`${failures.length} requests failed: ${failures[0]}`);
+  await rest(one);
+  return latenciesMs.reduce((most, ms) => Math.max(most, ms), 0);
+}
+
 function writesIn(file: string): readonly Write[] {
   using database = new DatabaseSync(file, { readOnly: true, timeout: 5_000 });
   // The probes after a kill repeat their id, and are no part of the load.

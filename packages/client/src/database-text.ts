@@ -17,6 +17,12 @@ export function writersText({
   return `one version writes at a time${reason}; a deployment pauses it`;
 }
 
+/** The same for SQLite and file stores. */
+export const fileWritersText = (sharedWriters: boolean): string =>
+  sharedWriters
+    ? 'old and new version both write during a deployment, unless that would break the old one or SQLite is not in WAL mode'
+    : writersText({ overlap: false, hasFiles: false });
+
 /** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */
 export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: boolean): string =>
   !traitsOf(state).comparesEveryRelease || traitsOf(state).backsUpEveryRelease || !keepsSchema
@@ -28,18 +34,23 @@ const SHOWN = 4;
 const some = (items: readonly string[], separator: string): string =>
   [...items.slice(0, SHOWN), ...(items.length > SHOWN ? ['and more'] : [])].join(separator);
 
-/** What the rehearsal found on its copy of a PostgreSQL database, as labelled lines. */
+/** What the rehearsal found on its copy of a database, as labelled lines. */
 export function findingRows({ database, overlap }: NonNullable<TransactionAnswer['migration']>): [string, string][] {
   if (database === undefined) return [];
-  const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, breaksOld } = database;
-  if (!changesState && breaksOld.length === 0) return [['migration', 'changed nothing on a copy of the database']];
+  const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
+  const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];
+  const stops: [string, string][] =
+    breaksOld.length > 0 ? [['old version', `must stop first: ${some(breaksOld, '; ')}`]] : [];
+  if (!changesState && database.breaksOld.length === 0)
+    return [['migration', 'changed nothing on a copy of the database'], ...stops];
   const without = leftOut.length === 0 ? '' : `, without the rows of ${some(leftOut, ', ')}`;
   const rows: [string, string][] = [
     ['copy', `${bytes(copiedBytes)} in ${duration(copyMs)}${without}`],
     ['migration', `${duration(migrationMs)} on the copy; ${some(changes, '; ') || 'no change of the schema'}`],
   ];
-  if (breaksOld.length > 0) return [...rows, ['old version', `must stop first: ${some(breaksOld, '; ')}`]];
-  return overlap ? [...rows, ['old version', 'may serve meanwhile: no breaking change was found']] : rows;
+  return overlap
+    ? [...rows, ['old version', 'may serve meanwhile: no breaking change was found']]
+    : [...rows, ...stops];
 }
 
 /** A migration in one line, short enough for a commit status. */

@@ -224,11 +224,16 @@ export const targetStatus = z.object({
     .nullable(),
   /**
    * The target's PostgreSQL store. With `overlap`, two builds may write during a deployment. `hasFiles`: it has other
-   * stores too, which rules that out.
+   * stores too, which rules that out unless `files.sharedWriters` is set.
    */
   postgres: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
   /** The same for a MySQL store, which never overlaps. */
   mysql: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
+  /**
+   * The SQLite and file stores of an unmodified program. With `sharedWriters`, two builds may write to them during a
+   * deployment. `canShare`: nothing in the plan rules that setting out, except a second user.
+   */
+  files: z.exactOptional(z.object({ sharedWriters: z.boolean(), canShare: z.boolean() })),
   /** `null` if the target has no route. */
   route: z
     .object({

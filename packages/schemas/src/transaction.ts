@@ -32,6 +32,8 @@ export const migrationAnswer = z.object({
       breaksOld: z.array(z.string()),
       /** The changes since this build was first deployed that would make it fail, as in a rollback. */
       breaksNew: z.array(z.string()),
+      /** Why two builds cannot share the files this time, although the binding allows it. */
+      unshared: z.exactOptional(z.string()),
     }),
   ),
   /** The old build serves during the migration and the new build's start. */

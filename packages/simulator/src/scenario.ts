@@ -160,6 +160,8 @@ export const GATED: TargetShape = { stores: 1, routed: true, attended: true };
 export const POSTGRES: TargetShape = { ...GATED, postgres: {} };
 /** Its state is in PostgreSQL, and two builds may write side by side. */
 export const OVERLAPPING: TargetShape = { ...GATED, postgres: { overlap: true } };
+/** Its state is in SQLite, and two builds may write side by side. */
+export const SHARING: TargetShape = { ...GATED, shared: {} };
 /** Its incumbent and its candidate cannot run side by side. */
 export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 

@@ -30,7 +30,7 @@ export interface StateChange {
   readonly migrations: readonly number[];
   /** The directory for the backup. Without it, the machine uses its own directory for the target. */
   readonly backupRoot?: string;
-  /** PostgreSQL only: the build that serves now. A rehearsal checks whether it survives the change. */
+  /** The build that serves now, if every release is compared. A rehearsal checks whether it survives the change. */
   readonly incumbent?: { readonly plan: Plan; readonly release: Digest };
 }
 
@@ -48,9 +48,9 @@ export interface MigrationGrant extends StateChange {
   readonly incarnation: IncarnationKey;
   /** The lease has no holder under this epoch. Under any other epoch the grant is invalid. */
   readonly epoch: number;
-  /** PostgreSQL only: the incumbent keeps the lease under `epoch`, and serves during the backup and the run. */
+  /** The incumbent keeps the lease under `epoch`, and serves during the backup and the run. */
   readonly overlap?: true;
-  /** PostgreSQL only: the rehearsal changed nothing, so the run needs no backup. */
+  /** The rehearsal changed nothing, so the run needs no backup. */
   readonly withoutBackup?: true;
   /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
@@ -86,7 +86,7 @@ export interface MigrationRehearsal {
   readonly expectedGapMs: number;
   /** The time in which the migration's programs and the builds ran on the copy. An older agent does not say it. */
   readonly programMs?: number;
-  /** Set for a state in PostgreSQL. */
+  /** Set if every release is compared. */
   readonly database?: DatabaseFindings;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
@@ -114,6 +114,8 @@ export interface MigrationPort {
   revoke(grant: MigrationGrant): Promise<Evidence<MigrationEnd>>;
   /** Whether nothing was committed since the grant's backup. Call it once every process is gone. In doubt, `false`. */
   isUnchanged?(grant: MigrationGrant): Promise<boolean>;
+  /** Why a second process could not use the live files now; `null` if it could. Only reads. */
+  whyUnshared?(plan: Plan, signal: AbortSignal): Promise<string | null>;
   /** Drops what `backUp` has kept for a quick undo. The backup stays. */
   discardUndo?(grant: MigrationGrant): Promise<Outcome<'discarded'>>;
 }

@@ -31,7 +31,7 @@ export const beforeBreakSchema = z.strictObject({ backup: pathSchema, revision: 
 export const FINDINGS_LIMIT = 32;
 const findings = z.array(z.string().max(1_000)).max(FINDINGS_LIMIT).readonly();
 
-/** What a rehearsal found on a copy of a PostgreSQL database. */
+/** What a rehearsal found on a copy of a state whose every release is compared. */
 export const databaseFindingsSchema = z.strictObject({
   /** The size of the tables that were copied with their rows, and the time for dump and load. */
   copiedBytes: z.number(),
@@ -48,6 +48,8 @@ export const databaseFindingsSchema = z.strictObject({
   breaksOld: findings,
   /** The changes since this build was first deployed that would make it fail, as in a rollback. */
   breaksNew: findings,
+  /** Why two builds cannot share the files this time, such as a database that is not in WAL mode. */
+  unshared: z.string().max(1_000).exactOptional(),
 });
 export type DatabaseFindings = z.infer<typeof databaseFindingsSchema>;
 
@@ -77,9 +79,9 @@ export const migrationSchema = z.strictObject({
   /** The epoch of the single-use grant, durable with the handover's intent (I6). */
   epoch: epochSchema.exactOptional(),
   digest: nameSchema.exactOptional(),
-  /** PostgreSQL only: the rehearsal changed nothing, so Idunn takes no backup and restores none. */
+  /** The rehearsal changed nothing, so Idunn takes no backup and restores none. */
   withoutBackup: z.literal(true).exactOptional(),
-  /** PostgreSQL only: there is nothing to run either, so an ordinary handover follows the rehearsal. */
+  /** There is nothing to run either, so an ordinary handover follows the rehearsal. */
   skipped: z.literal(true).exactOptional(),
   /** The target's previous cut. It applies again if this backup is restored. */
   earlier: cutSchema.exactOptional(),

@@ -1,5 +1,5 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
-import { backupText, writersText } from '@idunn/client/database-words';
+import { backupText, fileWritersText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
 import { SERVER_NAMES, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
 import { warningLines } from '../follow/outcome.ts';
@@ -152,7 +152,8 @@ const interpreterOf = (program: Interpreter): string =>
 /** How the program uses its lease. This determines what a deployment costs. */
 export function startOf({ health, state }: PlanAnswer): string {
   if (health.kind === 'idunn') return 'uses the SDK: it checks its lease at every write';
-  const { hasServer, hasFiles, mayOverlap: overlap } = traitsOf(state);
+  const { hasServer, hasFiles, mayOverlap: overlap, sharesFiles } = traitsOf(state);
+  if (sharesFiles) return `overlapping: ${fileWritersText(true)}`;
   const writers = writersText({ overlap, hasFiles, kind: serverStoreOf(state)?.kind });
   if (hasServer) return `${overlap ? 'overlapping' : 'one at a time'}: ${writers}`;
   return state === null

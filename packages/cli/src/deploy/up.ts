@@ -1,4 +1,4 @@
-import type { CommandRequest, RefusalAnswer } from '@idunn/client';
+import type { CommandRequest, OutcomeEvent, RefusalAnswer } from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
 import { readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, openContext, refuse } from '../context.ts';
@@ -9,6 +9,7 @@ import type { FollowOptions } from '../follow/follow.ts';
 import { reject, run } from '../follow/submit.ts';
 import type { ArtifactWord } from './artifact-option.ts';
 import { refToDeploy } from './ref.ts';
+import { suggestSharing } from './suggest-sharing.ts';
 
 const OF_THE_PROGRAM = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
@@ -90,11 +91,11 @@ export async function up(environment: Environment, target: string, options: UpOp
     );
   };
   const others = isAlone ? {} : { 'providers-needed': withProviders };
-  let code = '';
+  const ended: OutcomeEvent[] = [];
   const watched: FollowOptions = {
     ...(image && { reason: image.options.image }),
     ...options,
-    onOutcome: ({ refusal }) => void (code = refusal?.code ?? ''),
+    onOutcome: (event) => void ended.push(event),
   };
   const first = () => import('../try/first-up.ts');
   const exit = await run(context, request, watched, {
@@ -105,7 +106,9 @@ export async function up(environment: Environment, target: string, options: UpOp
       return run(context, { ...request, triedCommit: tried.value }, options, others);
     },
   });
-  if (OF_THE_PROGRAM.test(code) && brought === null && !context.json)
+  const last = ended.at(-1);
+  if (last !== undefined) await suggestSharing(context, last);
+  if (OF_THE_PROGRAM.test(last?.refusal?.code ?? '') && brought === null && !context.json)
     await (await first()).explainFailure(context, asked);
   return exit;
 }

@@ -1,5 +1,5 @@
 import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
-import { writersText } from '@idunn/client/database-words';
+import { fileWritersText, writersText } from '@idunn/client/database-words';
 import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
 import { ago, bytes, duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -15,7 +15,8 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
 
 export function serverLines(status: TargetStatus): string[] {
   const server = serverStoreOf(status);
-  return server === undefined ? [] : [`${SERVER_NAMES[server.kind]} ${server.database}: ${writersText(server)}`];
+  if (server !== undefined) return [`${SERVER_NAMES[server.kind]} ${server.database}: ${writersText(server)}`];
+  return status.files === undefined ? [] : [`data: ${fileWritersText(status.files.sharedWriters)}`];
 }
 
 export function lastHourLines({ lastHour, lease, static: site }: TargetStatus): string[] {

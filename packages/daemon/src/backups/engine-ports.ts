@@ -32,6 +32,7 @@ export function withBackupSettings(
     },
     run: (grant, signal) => port.run(grant, signal),
     revoke: (grant) => port.revoke(grant),
+    ...(port.whyUnshared && { whyUnshared: port.whyUnshared.bind(port) }),
     ...(port.isUnchanged && { isUnchanged: port.isUnchanged.bind(port) }),
     ...(port.discardUndo && { discardUndo: port.discardUndo.bind(port) }),
   });

@@ -18,6 +18,8 @@ test('a migration is described only as far as it was tried', async () => {
   assert.equal(await described({ database: { changes: [], breaksOld: [] }, overlap: true }), null);
   assert.equal(await described({ database: adds, overlap: true }), 'old version survives it; no pause');
   assert.equal(await described({ database: adds }), 'old version not tried; expected pause 800 ms');
+  const unshared = { ...adds, unshared: 'shop.db is not in WAL mode' };
+  assert.equal(await described({ database: unshared }), 'old version not tried; expected pause 800 ms');
   assert.equal(
     await described({ database: drops }, { expectedMs: 1_500 }),
     'old version must stop first; expected pause 1.50 s',

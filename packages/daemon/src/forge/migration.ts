@@ -11,7 +11,7 @@ export async function migrationOf(
   if (migration === undefined) return null;
   const { from, to, step, database, overlap, expectedGapMs } = migration;
   const breaks = (database?.breaksOld.length ?? 0) > 0;
-  // Only in a database server does Idunn see whether a release command has changed the schema.
+  // Only in a database server, or with shared writers, does Idunn see whether a release command has changed the schema.
   const mayChange = database === undefined ? step !== 'planned' : database.changes.length > 0 || breaks;
   if (from === to && !mayChange) return null;
   // Builds overlap only after the old one has started on the migrated copy.

@@ -8,6 +8,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'site.flip': ['static'],
   'migration.run': ['migration'],
   'backups.take': ['backup'],
+  'migration.whyUnshared': ['shared-writers'],
   'lease.lockOut': ['postgres'],
   'upkeep.checkMysql': ['mysql', 'image-source', 'links', 'container-root', 'process-probe'],
   'secrets.give': ['stored-secret'],

@@ -15,6 +15,8 @@ export interface CopyContext {
   readonly timers: Timers;
   readonly signal: AbortSignal;
   readonly limitMs?: number;
+  /** The longest answer, in characters. */
+  readonly answerLimit?: number;
 }
 
 export interface Failed {
@@ -26,7 +28,7 @@ export interface Failed {
  * Runs one of Idunn's helper programs with JSON input and output. Disk and process failures are returned, not thrown.
  */
 export function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
-  const { activation, timers, signal, limitMs = LIMIT_MS } = context;
+  const { activation, timers, signal, limitMs = LIMIT_MS, answerLimit = SAID_LIMIT } = context;
   const file = fileURLToPath(program);
   return new Promise((resolve) => {
     let said = '';
@@ -46,7 +48,7 @@ export function runProgram<Answer>(program: URL, orders: object, context: CopyCo
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      said = (said + text).slice(0, SAID_LIMIT);
+      said = (said + text).slice(0, answerLimit);
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       complained = (complained + text).slice(-SAID_LIMIT);

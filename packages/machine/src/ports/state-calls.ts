@@ -109,6 +109,13 @@ export const migration: CallRows<MigrationPort> = {
   run: { args: grant, answer: outcome(end), about: ofChange, long: 'own' },
   revoke: { args: grant, answer: evidence(end), about: ofState },
   isUnchanged: { args: grant, answer: z.boolean(), about: ofState, long: 'own', optional: true },
+  whyUnshared: {
+    args: z.tuple([stateful]),
+    answer: text.nullable(),
+    about: (asked) => ({ ...ofState({ plan: asked }), launch: asked.launch }),
+    long: 'shared',
+    optional: true,
+  },
   discardUndo: { args: grant, answer: done('discarded'), about: ofState, long: 'own', optional: true },
 };
 

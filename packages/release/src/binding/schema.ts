@@ -112,6 +112,7 @@ const state = z.strictObject({
   mysql: z.strictObject({ secret: secretName }).optional(),
   own_database: z.boolean().optional(),
   overlap: z.boolean().optional(),
+  shared_writers: z.boolean().optional(),
   transition: z.enum(['none', 'migrate', 'fresh-root']).default('none'),
   irreversible_cut: z.enum(['refuse', 'permit']).default('refuse'),
   require_undo: z.boolean().optional(),

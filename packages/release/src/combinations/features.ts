@@ -27,6 +27,7 @@ export const FEATURES = {
   offsite: 'off-site backups',
   'open-backup': 'idunn backup --open',
   gated: 'an unmodified program with state',
+  'shared-writers': 'the setting shared_writers',
   postgres: 'a PostgreSQL store',
   mysql: 'a MySQL or MariaDB store',
   'stored-secret': 'stored secrets',

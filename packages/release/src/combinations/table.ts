@@ -12,6 +12,7 @@ const LINUX = 'Run the service on a machine with Linux.';
 const INGRESS = 'Take it out of [route], and configure it in the cluster’s ingress.';
 const OWN_DATABASE = 'To manage the database yourself, write own_database = true in place of mysql in [state].';
 const STAY_AWAKE = 'Take route.sleep_after out of the binding.';
+const ONE_WRITER = 'Take shared_writers out of [state] of the binding.';
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */
@@ -57,6 +58,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     server: OWN_SERVER,
     'no-image': 'Commit a Dockerfile. Then run idunn init --overwrite, and commit the new recipe.',
     'file-store': 'Keep the data in PostgreSQL. With SQLite or files, use several servers as a region.',
+    'shared-writers': ONE_WRITER,
     mysql: `${OWN_DATABASE} Or keep the data in PostgreSQL.`,
     'failed-after': 'Take continuity.failed_after_ms out of the binding. A pod that fails its probe gets no requests.',
     backoff: 'Take [continuity] out of the binding. Kubernetes restarts pods with its own backoff.',
@@ -97,6 +99,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     static: 'Bind the site on each machine, without [region].',
     maintenance: NO_REGION,
     sleep: STAY_AWAKE,
+    'shared-writers': `${ONE_WRITER} Or take [region] out.`,
     postgres: NO_REGION,
     mysql: NO_REGION,
     dependencies: NO_REGION,
@@ -140,5 +143,9 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'proxy-protocol': ROUTER,
     region: 'Use the built-in router or HAProxy.',
   },
-  replicas: { server: OWN_SERVER, mysql: `Take replicas out of the binding. ${OWN_DATABASE}` },
+  replicas: {
+    server: OWN_SERVER,
+    mysql: `Take replicas out of the binding. ${OWN_DATABASE}`,
+    'shared-writers': 'Take replicas out of the binding. Replicas need all of their data in PostgreSQL.',
+  },
 };

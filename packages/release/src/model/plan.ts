@@ -250,7 +250,7 @@ export interface ContinuityContract {
 
 /**
  * How the program's start relates to its lease. `embedded`: it implements the workload protocol. `overlapping`: it is
- * attended, and stateless or in PostgreSQL with `overlap`, so incumbent and candidate may run side by side. `gated`: it
+ * attended, and stateless or its state may overlap, so incumbent and candidate may run side by side. `gated`: it
  * is attended and stateful, so a launcher waits and runs the program only once the lease is granted.
  */
 export type StartKind = 'embedded' | 'overlapping' | 'gated';

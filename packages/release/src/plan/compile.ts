@@ -46,6 +46,7 @@ import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 import { checkServerSecret, checkServerStore } from './server-store.ts';
+import { checkSharedWriters } from './shared-writers.ts';
 import { checkCarry, checkKind, compileSite } from './site.ts';
 import { compileState } from './state.ts';
 import { checkTransition, compileTransition } from './transition.ts';
@@ -102,6 +103,7 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...checkServerUse(bound, hostFacts),
     ...checkErrorPages(asked, bound),
     ...checkServerStore(asked, bound),
+    ...checkSharedWriters(asked, bound),
     ...checkTransition(asked, bound, hostFacts),
     ...checkWritableHere(asked, bound, hostFacts),
     ...checkManager({ fleet, bound, asked, host: hostFacts }),

@@ -39,6 +39,7 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
     mysql: undefined,
     ...(server && { [server.kind]: { secret: MADE_UP } }),
     overlap: false,
+    shared_writers: false,
     transition: 'migrate',
     irreversible_cut: 'permit',
   };

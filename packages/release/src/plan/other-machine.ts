@@ -46,6 +46,7 @@ export const IN_BINDING: readonly Use[] = [
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
   ['postgres', { at: ['state', 'postgres'], feature: 'PostgreSQL stores' }],
   ['mysql', { at: ['state', 'mysql'], feature: 'MySQL stores' }],
+  ['shared-writers', { at: ['state', 'shared_writers'], when: isNot(false), feature: 'shared writers' }],
   ['backup', { at: ['state', 'backup_root'], feature: 'backups' }],
   ['backup', { at: ['state', 'backup_schedule'], feature: 'backups' }],
   [

@@ -3,11 +3,13 @@ import { test } from 'node:test';
 import { stringify } from 'smol-toml';
 import { parseBinding } from '../binding/parse.ts';
 import { loginVariables } from '../model/login.ts';
-import { startKindOf } from '../model/plan.ts';
+import { type Plan, startKindOf } from '../model/plan.ts';
+import { shareOf } from '../policy/share.ts';
 import { parseRecipe } from '../recipe/parse.ts';
 import { PLAIN } from '../testing/combination-examples.ts';
 import { binding, factsFor, faultLines, fleetOf, hostFacts, recipe, valueOf } from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
+import { whyNotReplicated } from './replicas.ts';
 import { plannedSecrets } from './secrets.ts';
 import { withdrawnGrants } from './withdrawn-grants.ts';
 
@@ -133,4 +135,35 @@ test('own_database declines the store and its unset logins, and keeps the files'
   assert.deepEqual([state, launch.environment], [null, { DATABASE_URL: { literal: 'postgres://elsewhere' } }]);
   const mixed = planOf(DATABASE, FILES).state;
   assert.deepEqual([mixed?.stores, mixed?.postgres], [[FILES], undefined]);
+});
+
+test('only shared_writers lets two builds write files, and PostgreSQL beside them', () => {
+  const asked = recipeText([DATABASE, FILES]);
+  assert.equal(startKindOf(valueOf(compiled(bindingText({ overlap: true }), asked))), 'gated');
+  const plan = valueOf(compiled(bindingText({ shared_writers: true, backup_on_deploy: true }), asked));
+  const { fence, postgres, sharedWriters } = plan.state ?? {};
+  assert.deepEqual(
+    [startKindOf(plan), fence, postgres?.overlap, sharedWriters],
+    ['overlapping', 'tree-empty', true, { backupOnDeploy: true }],
+  );
+  const staged = shareOf({ ...plan, route: {} as Plan['route'] }, null);
+  assert.equal(staged.ok || staged.refusal.code, 'rollout-one-writer');
+  assert.match(whyNotReplicated(plan, 2) ?? '', /files beside its database/);
+});
+
+test('shared_writers is refused where two builds could not share the files', () => {
+  const shared = (state = {}, rest = {}) => bindingText({ shared_writers: true, ...state }, rest);
+  const asked = recipeText([DATABASE, FILES]);
+  const workload = { ...PLAIN.binding.workload, user: 'web', alternate_user: 'web-2' };
+  assert.match(faults(shared({}, { workload }), asked), /needs one user for both versions/);
+  assert.match(faults(shared({}, { replicas: 2 }), asked), /needs one replica on one machine/);
+  assert.match(faults(shared({ overlap: false }), asked), /contradicts overlap = false/);
+  assert.match(faults(shared()), /needs a SQLite or file store/);
+  assert.match(
+    faults(
+      shared({ postgres: undefined }, { environment: {} }),
+      recipeText([FILES], { required_environment: [] }, 'idunn'),
+    ),
+    /uses the SDK/,
+  );
 });

@@ -12,6 +12,7 @@ import { isServerKind, SERVER_NAMES, type ServerKind, serverStoreOf } from '../m
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { sourceOf } from './secrets.ts';
+import { sharesWriters } from './shared-writers.ts';
 
 /** A role's name has at most 63 bytes, and also holds an activation and an epoch. */
 const STATE_ID_LIMIT = 30;
@@ -90,8 +91,9 @@ export function compileServerStore(recipe: Recipe, binding: Binding): Pick<State
   const server = serverStoreOf(state);
   if (store === undefined || state === undefined || server === undefined) return {};
   const [{ kind, secret }, pooler] = [server, state.postgres?.pooler];
-  // Only one process may write files or SQLite (I1).
-  const overlap = state.overlap === true && stores.length === 1 && rollout.strategy !== 'stop-then-start';
+  // `overlap` alone never lets two builds write files or SQLite (I1).
+  const isAlone = stores.length === 1 && rollout.strategy !== 'stop-then-start';
+  const overlap = (state.overlap === true && isAlone) || sharesWriters(binding);
   return {
     [kind]: {
       id: store.id,

@@ -3,6 +3,7 @@ import type { StateContract } from '../model/plan.ts';
 import { isServerKind, traitsOf } from '../model/traits.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { compileServerStore } from './server-store.ts';
+import { sharesWriters } from './shared-writers.ts';
 
 export function compileState(recipe: Recipe, binding: Binding): StateContract | null {
   const { state: asked, health, process = [] } = recipe;
@@ -24,6 +25,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
     root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
     ...server,
+    ...(sharesWriters(binding) && { sharedWriters: granted.backup_on_deploy ? { backupOnDeploy: true } : {} }),
     ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     ...(binding.preview_of !== undefined && { isolated: true }),

@@ -10,6 +10,7 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
+import { sharesWriters } from './shared-writers.ts';
 
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 
@@ -64,8 +65,8 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   if (state === undefined || service === undefined || binding.state === undefined) return {};
   const { transition: kind, irreversible_cut: cut, backup_on_deploy: backsUp = false } = binding.state;
   const asked: Recipe['migration'] = [...migrationsAsked(recipe)];
-  // Any program may change the schema in its server when it starts. This step has the rehearsal look for that.
-  const needsStep = backsUp || serverStoreOf(binding.state) !== undefined;
+  // Any program may change the schema when it starts. This step has the rehearsal look for that.
+  const needsStep = backsUp || serverStoreOf(binding.state) !== undefined || sharesWriters(binding);
   if (needsStep && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
   if (kind === 'none' && asked.length === 0) return {};
   const migrations = asked.map((one): PlannedMigration => {

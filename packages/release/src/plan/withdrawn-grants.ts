@@ -45,6 +45,7 @@ export function withdrawnGrants(
           ...graphGrants(plan, fleet, binding),
           ...placeGrants(plan, fleet, binding),
           ...serverGrants(plan, binding),
+          sharingGrant(plan, binding),
           ...processControls(plan, binding),
         ]),
     ...routeGrants(plan, bound),
@@ -124,14 +125,21 @@ const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly 
 const sourceIn = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
 
+const sharingGrant = ({ state }: Plan, binding: Binding): Grant => [
+  ['state', 'shared_writers'],
+  state?.sharedWriters === undefined || binding.state?.shared_writers === true,
+  'may write to its files beside another build',
+];
+
 function serverGrants({ state }: Plan, binding: Binding): readonly Grant[] {
   const [used, bound] = [serverStoreOf(state), serverStoreOf(binding.state)];
   if (used === undefined)
     return bound ? [[['state', bound.kind], false, `has no ${SERVER_NAMES[bound.kind]} store`]] : [];
+  const mayOverlap = binding.state?.overlap === true || state?.sharedWriters !== undefined;
   const isSame = bound?.kind === used.kind && isEqual(sourceOf(binding, bound.secret), used.secret);
   return [
     [['state', used.kind], isSame, `reaches its server with the secret ${used.secret.name}`],
-    [['state', 'overlap'], binding.state?.overlap === true || !used.overlap, 'may write beside another build'],
+    [['state', 'overlap'], mayOverlap || !used.overlap, 'may write beside another build'],
   ];
 }
 

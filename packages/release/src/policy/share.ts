@@ -33,6 +33,10 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
   const cell = refusedCell('rollout', placesOfPlan(plan));
   if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell);
+  if (traitsOf(state).sharesFiles) {
+    const reason = `${plan.target} cannot have stages: shared_writers lets two versions share files only for a moment.`;
+    return refused(refusal('rollout-one-writer', reason, { remedy: 'Name a policy without [rollout].' }));
+  }
   const hasOneWriter = state !== null && !traitsOf(state).mayOverlap;
   if (hasOneWriter && state.fence === 'sessions-ended') {
     const reason = `${plan.target} cannot have stages: only one build at a time may use its database.`;

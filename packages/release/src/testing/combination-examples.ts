@@ -97,6 +97,7 @@ export const FEATURE_EXAMPLES: Readonly<Record<Feature, Example | null>> = {
   offsite: null,
   'open-backup': null,
   gated: withState({}, { health: { kind: 'http' } }),
+  'shared-writers': withState({ shared_writers: true }, { health: { kind: 'http' } }),
   postgres: {
     recipe: {
       health: { kind: 'http' },

@@ -38,6 +38,11 @@ export const state = z.object({
   postgres: z.exactOptional(postgresStore),
   /** In MySQL or MariaDB. It has no `pooler` and no `overlap`, and its lease is a file in the state root. */
   mysql: z.exactOptional(postgresStore),
+  /**
+   * Two builds may write to the stores in the root side by side, as one user, if the rehearsal finds that the old one
+   * survives. `backupOnDeploy`: every deployment takes a backup, even if it changes nothing.
+   */
+  sharedWriters: z.exactOptional(z.object({ backupOnDeploy: z.exactOptional(z.literal(true)) })),
   /** A deployment's backup of many files is a directory, which shares unchanged files with earlier ones. */
   backupInParts: z.exactOptional(z.literal(true)),
   /** Set for a preview. A temporary server with a copy of this state sees only its own files, and has no network. */

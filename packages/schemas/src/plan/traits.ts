@@ -10,6 +10,8 @@ export interface StateTraits {
   readonly isFencedByLogin: boolean;
   /** A build may write from its start, beside the one before it. */
   readonly mayOverlap: boolean;
+  /** That holds for the stores in the root too. Only the exit of every process ends a build's writes there. */
+  readonly sharesFiles: boolean;
   /** Every release is rehearsed as a migration, which compares the database before and after, even without a step. */
   readonly comparesEveryRelease: boolean;
   /** A deployment takes a backup even if that comparison finds no change. */
@@ -21,13 +23,15 @@ type MaybeState = StateContract | null | undefined;
 /** Without a state, every trait is false. */
 export function traitsOf(state: MaybeState): StateTraits {
   const [postgres, server] = [state?.postgres, state?.postgres ?? state?.mysql];
+  const shared = state?.sharedWriters;
   return {
     hasServer: server !== undefined,
     hasFiles: Boolean(state && (server === undefined || state.stores.length > 0)),
     isFencedByLogin: postgres !== undefined,
-    mayOverlap: postgres?.overlap === true,
-    comparesEveryRelease: server !== undefined,
-    backsUpEveryRelease: server?.backupOnDeploy === true,
+    mayOverlap: postgres?.overlap === true || shared !== undefined,
+    sharesFiles: shared !== undefined,
+    comparesEveryRelease: (server ?? shared) !== undefined,
+    backsUpEveryRelease: (server ?? shared)?.backupOnDeploy === true,
   };
 }
 

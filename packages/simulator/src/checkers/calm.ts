@@ -28,7 +28,8 @@ export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfor
 
 export const isEveryBuildGood = ({ deploys, shapes, answering = {} }: Scenario): boolean =>
   Object.values(shapes).every(
-    ({ postgres, migration }) => postgres === undefined || (migration?.fails ?? migration?.undoBlocked) === undefined,
+    ({ postgres, shared, migration }) =>
+      (postgres ?? shared) === undefined || (migration?.fails ?? migration?.undoBlocked) === undefined,
   ) &&
   Object.keys(answering).length === 0 &&
   deploys.every(({ behaviour, newSchema }) => behaviour === 'good' && newSchema !== true);

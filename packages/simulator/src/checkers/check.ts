@@ -32,6 +32,7 @@ import { related } from './related.ts';
 import { restored } from './restored.ts';
 import { sameState } from './same-state.ts';
 import { sealed } from './sealed.ts';
+import { sharedFiles } from './shared-files.ts';
 import { silence } from './silence.ts';
 import { stages } from './stages.ts';
 import { twoAuthorities } from './two-authorities.ts';
@@ -55,6 +56,7 @@ export const check = (judged: Judged): readonly Violation[] => [
   ...exchangedAlone(judged),
   ...migrations(judged),
   ...postgres(judged),
+  ...sharedFiles(judged),
   ...apart(judged),
   ...cut(judged),
   ...freezes(judged),

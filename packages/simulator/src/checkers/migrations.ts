@@ -13,7 +13,7 @@ type Finding = readonly [of: Checked, detail: string];
  */
 export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
   Object.keys(shapes)
-    .filter((target) => shapes[target]?.migration !== undefined && shapes[target].postgres === undefined)
+    .filter((target) => shapes[target]?.migration !== undefined && !shapes[target].postgres && !shapes[target].shared)
     .flatMap((target) => {
       const content = new Content(world, target);
       return world.ledger.entries.flatMap((entry) =>
@@ -113,5 +113,5 @@ class Content {
  * then (I9).
  */
 export const isShutOut = ({ shapes, incidents }: Judged, target: string): boolean =>
-  (shapes[target]?.migration ?? shapes[target]?.postgres) !== undefined &&
+  (shapes[target]?.migration ?? shapes[target]?.postgres ?? shapes[target]?.shared) !== undefined &&
   incidents.some(({ subject, code }) => subject === target && code === 'operator-required');

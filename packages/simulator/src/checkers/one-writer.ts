@@ -22,8 +22,8 @@ export function oneWriter(world: World): readonly Violation[] {
     }
     if (entry.kind !== 'write') continue;
     const process = world.processes.get(entry.activation);
-    // P1 covers a state that is in PostgreSQL alone.
-    if (process?.isFencedByServer === true) continue;
+    // P1 covers a state that is in PostgreSQL alone, and `sharedFiles` covers shared writers.
+    if (process?.isFencedByServer === true || process?.sharesFiles === true) continue;
     const target = process?.activation.target ?? '';
     const standing = rows.get(placeOf(target, process?.gate !== 'none'));
     const isUnfenced = process?.behaviour === 'own-database';

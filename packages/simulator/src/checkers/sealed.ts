@@ -36,7 +36,7 @@ const UNSEEN_MS = 5;
 /** Once the row names the program, it can do no harm, because every other one was seen to exit first. */
 function isNamed(world: World, ran: { readonly activation: string; readonly atMs: number }): boolean {
   const rows = world.ledger.of('row');
-  if (!world.processes.get(ran.activation)?.database) {
+  if (!world.processes.get(ran.activation)?.writesUngranted) {
     return rows.some(({ activation, atMs }) => activation === ran.activation && atMs - ran.atMs <= UNSEEN_MS);
   }
   const named = rows.find(({ activation }) => activation === ran.activation);

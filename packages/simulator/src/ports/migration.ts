@@ -16,14 +16,18 @@ const backupOf = (grant: string): string => `/backups/${grant}`;
 export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
   const failureOf = ({ target, source }: Plan) => {
     const revision = revisionOf(world.refs.get(source.commit) ?? '');
-    // In PostgreSQL the first revision has a migration too. It succeeds, so that there is an incumbent.
-    const isSound = revision >= MENDED || (revision === 1 && shapes[target]?.postgres !== undefined);
+    // In a compared state the first revision has a migration too. It succeeds, so that there is an incumbent.
+    const isSound =
+      revision >= MENDED || (revision === 1 && (shapes[target]?.postgres ?? shapes[target]?.shared) !== undefined);
     return isSound ? undefined : shapes[target]?.migration?.fails;
   };
   /** A run in PostgreSQL fails if its role was locked out meanwhile. */
-  const commits = ({ id, plan: { target, state, source } }: MigrationGrant): boolean =>
-    state?.postgres === undefined ||
-    world.databaseOf(target).migrate({ kind: 'migration', of: id }, revisionOf(world.refs.get(source.commit) ?? ''));
+  const commits = ({ id, plan: { target, state, source } }: MigrationGrant): boolean => {
+    const [role, revision] = [{ kind: 'migration', of: id } as const, revisionOf(world.refs.get(source.commit) ?? '')];
+    if (state?.postgres !== undefined) return world.databaseOf(target).migrate(role, revision);
+    if (state?.sharedWriters !== undefined) world.databaseOf(target).alter(role, revision);
+    return true;
+  };
   const undoAt = (call: 'rehearsal' | 'backup', { target, source }: Plan) => {
     const isBlocked =
       shapes[target]?.migration?.undoBlocked === call && revisionOf(world.refs.get(source.commit) ?? '') > 1;
@@ -31,7 +35,7 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
   };
   const bootOf = ({ plan }: MigrationGrant): string => world.bootOf(shapes[plan.target]?.machine ?? 'local');
   const nameOf = ({ id, plan, release, epoch }: MigrationGrant): string =>
-    `${release} ${plan.state?.postgres === undefined ? epoch : id}`;
+    `${release} ${(plan.state?.postgres ?? plan.state?.sharedWriters) ? id : epoch}`;
   const useOf = ({ id }: MigrationGrant) => {
     const use = world.migrations.get(id) ?? {};
     world.migrations.set(id, use);

@@ -10,14 +10,18 @@ import { AWAY, serverAway } from './postgres.ts';
 
 const DUMP_MS = 40;
 
-/** Adds to a migration port what a state in PostgreSQL needs: the findings, and a role for each run. */
+/** Adds to a migration port what a state in PostgreSQL needs: the findings, and a role for each run. Shared files need the findings too. */
 export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'], port: MigrationPort): MigrationPort {
   const refOf = ({ plan }: StateChange): string => world.refs.get(plan.source.commit) ?? '';
   const databaseOf = ({ plan }: StateChange) => world.databaseOf(plan.target);
   const roleOf = ({ id }: MigrationGrant) => ({ kind: 'migration', of: id }) as const;
 
+  const whyUnshared = ({ target }: StateChange['plan']) => (shapes[target]?.shared?.hasJournal ? 'no WAL mode' : null);
+
   function findingsOf(change: StateChange): DatabaseFindings {
-    const { changes, releaseCommand } = shapes[change.plan.target]?.postgres ?? {};
+    const { changes, releaseCommand } =
+      shapes[change.plan.target]?.postgres ?? shapes[change.plan.target]?.shared ?? {};
+    const unshared = change.incumbent && whyUnshared(change.plan);
     const ahead = revisionOf(refOf(change)) - databaseOf(change).revision;
     const changesState = changes !== undefined && ahead > 0 && (!releaseCommand || change.migrations.length > 0);
     const found = [changes === 'breaking' ? 'drops events.note' : 'adds events.note'];
@@ -29,7 +33,8 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
       changesState,
       changes: changesState ? found : [],
       breaksOld: changesState && changes === 'breaking' && change.incumbent !== undefined ? found : [],
-      breaksNew: ahead < 0 && changes === 'breaking' ? found : [],
+      breaksNew: ahead < 0 && changes === 'breaking' && change.plan.state?.postgres ? found : [],
+      ...(unshared && { unshared }),
     };
   }
 
@@ -80,12 +85,15 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
       });
     },
   };
-  const portFor = ({ plan }: StateChange): MigrationPort => (plan.state?.postgres === undefined ? port : own);
+  const ofFiles: MigrationPort = { ...port, rehearse: own.rehearse, backUp: own.backUp };
+  const portFor = ({ plan: { state } }: StateChange): MigrationPort =>
+    state?.postgres ? own : state?.sharedWriters ? ofFiles : port;
   return {
     ...port,
     rehearse: (change, signal) => portFor(change).rehearse(change, signal),
     backUp: (grant, signal) => portFor(grant).backUp(grant, signal),
     run: (grant, signal) => portFor(grant).run(grant, signal),
     revoke: (grant) => portFor(grant).revoke(grant),
+    whyUnshared: (plan) => life.effect('check-sharing', () => whyUnshared(plan)),
   };
 }

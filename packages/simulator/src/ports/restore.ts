@@ -47,7 +47,8 @@ export function fakeRestore(world: World, life: Life): RestorePort {
         });
       await step('begin-exchange', () => {
         database?.lockOut(database.writers);
-        if (database !== null && digest === file) database.revision = database.backups.get(file) ?? 0;
+        const revised = state.sharedWriters ? world.databaseOf(target) : database;
+        if (revised !== null && digest === file) revised.revision = revised.backups.get(file) ?? 0;
         root.claim = claim;
         root.restore = { id, isWhole: false };
         root[state.lease].clear();

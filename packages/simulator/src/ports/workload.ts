@@ -50,10 +50,9 @@ export function fakeWorkload(
     const process = made(request);
     process.relaunched = [...world.processes.values()].some((one) => one.activation.incarnation === incarnation);
     process.copied = new Map(world.stateOf(request.activation.target).rows);
-    if (request.state?.postgres !== undefined) {
-      process.database = world.databaseOf(targetOf(request.state));
-      process.migratesItself = world.plans.get(commitBehind(world, request))?.transition?.releaseCommand !== true;
-    }
+    if (request.state?.postgres !== undefined) process.database = world.databaseOf(targetOf(request.state));
+    process.sharesFiles = request.state?.sharedWriters !== undefined;
+    process.migratesItself = world.plans.get(commitBehind(world, request))?.transition?.releaseCommand !== true;
     world.processes.set(activation, process);
     onStart?.(process, request);
     if (request.start === 'gated') waitAtGate(world, process);

@@ -94,8 +94,7 @@ export class Clients {
       const written = write(world, process, request);
       // A program that does not check the lease row replies shortly after it writes. If it is stopped in between, it
       // never replies.
-      if (written && (process.gate === 'passed' || process.database !== null))
-        return this.#answerLater(process, request);
+      if (written && (process.gate === 'passed' || process.writesUngranted)) return this.#answerLater(process, request);
       process.open -= 1;
       if (!written) return this.#later(request);
       this.#answered(process, request);

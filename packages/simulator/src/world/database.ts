@@ -99,10 +99,15 @@ export class SimulatedDatabase {
   /** Commits the changes of a revision, unless the database has them. */
   migrate(role: DatabaseRole, revision: number): boolean {
     if (!this.commit(role)) return false;
-    if (revision <= this.revision) return true;
+    this.alter(role, revision);
+    return true;
+  }
+
+  /** The same without a login. The revision of shared files is kept here too. */
+  alter(role: DatabaseRole, revision: number): void {
+    if (revision <= this.revision) return;
     this.revision = revision;
     this.#world.ledger.note({ kind: 'altered', target: this.#target, role });
-    return true;
   }
 
   /** The server finishes the last statement of a process that is gone. */

@@ -33,6 +33,7 @@ function childWrites(world: World, process: Process, role: DatabaseRole): void {
 }
 
 function mayWriteUnder(world: World, process: Process): number | null {
+  if (process.sharesFiles) return process.granted ?? 0;
   const compares = process.gate === 'none' && !process.besideRows;
   const named = world.namedIn(process.activation.target, process.gate === 'none' ? 'rows' : 'file');
   if (named?.activation === process.id) return named.epoch;

@@ -22,7 +22,7 @@ function warm(world: World, process: Process): void {
   if (process.behaviour === 'exits-at-start') return world.end(process, false);
   process.listening = true;
   if (process.behaviour === 'never-warms' || hangs(process)) return;
-  if (process.database !== null) {
+  if (process.writesUngranted) {
     // With overlap, a program writes from its start, and exits if it cannot log in.
     process.writing = true;
     if (!write(world, process, 0)) return world.end(process, false);
@@ -76,7 +76,7 @@ function begin(world: World, process: Process, epoch: number): void {
   if (!process.alive || process.granted !== epoch) return;
   const { behaviour } = process;
   if (endsOnGrant(world, process)) return world.end(process, false);
-  if (behaviour !== 'never-active' && behaviour !== 'says-failed' && process.database === null) {
+  if (behaviour !== 'never-active' && behaviour !== 'says-failed' && !process.writesUngranted) {
     process.writing = true;
     work(world, process);
   }
@@ -89,7 +89,7 @@ function begin(world: World, process: Process, epoch: number): void {
  */
 function isNamed(world: World, process: Process, epoch: number): boolean {
   if (process.behaviour === 'own-database') return true;
-  const named = world.namedIn(process.activation.target, process.database === null ? 'rows' : 'file');
+  const named = world.namedIn(process.activation.target, process.writesUngranted ? 'file' : 'rows');
   if (named?.activation === process.id && named.epoch === epoch) return true;
   process.refused = Math.max(process.refused, epoch);
   return false;
@@ -97,7 +97,7 @@ function isNamed(world: World, process: Process, epoch: number): boolean {
 
 /** Every program also writes in the background, whatever the proxy does. These writes have no request. */
 export function work(world: World, process: Process): void {
-  if (!process.alive || (process.granted === null && process.database === null)) return;
+  if (!process.alive || (process.granted === null && !process.writesUngranted)) return;
   write(world, process, 0);
   world.pace.after(WORK_EVERY_MS, () => work(world, process));
 }
@@ -131,9 +131,13 @@ export function reconsider(world: World, process: Process): void {
 export function write(world: World, process: Process, request: number): boolean {
   if (process.paused) return false;
   const isCommitted = process.alive && process.writing && commit(process);
-  if (process.isFencedByServer) {
-    if (isCommitted) world.ledger.note({ kind: 'write', request, activation: process.id, epoch: process.granted ?? 0 });
-    return isCommitted;
+  if (process.isFencedByServer || process.sharesFiles) {
+    const isWritten = process.database === null ? process.alive && process.writing : isCommitted;
+    if (!isWritten) return false;
+    if (process.migratesItself)
+      world.databaseOf(process.activation.target).alter(roleOf(process), revisionOf(process.ref));
+    world.ledger.note({ kind: 'write', request, activation: process.id, epoch: process.granted ?? 0 });
+    return true;
   }
   if (!process.alive || !process.writing || process.granted === null || process.relinquished !== null) return false;
   if (process.behaviour !== 'own-database' && process.gate === 'none') {
@@ -152,7 +156,9 @@ export function write(world: World, process: Process, request: number): boolean 
   return true;
 }
 
-function commit({ id, ref, database, migratesItself }: Process): boolean {
-  const role = { kind: 'service', of: id } as const;
+const roleOf = ({ id }: Process) => ({ kind: 'service', of: id }) as const;
+
+function commit(process: Process): boolean {
+  const [role, { ref, database, migratesItself }] = [roleOf(process), process];
   return database !== null && (migratesItself ? database.migrate(role, revisionOf(ref)) : database.commit(role));
 }

@@ -32,6 +32,8 @@ export class Process {
   readonly capabilities: Presence['capabilities'];
   /** Its store in PostgreSQL. */
   database: SimulatedDatabase | null = null;
+  /** It writes to its files from its start, and nothing but its end stops that. */
+  sharesFiles = false;
   /** It has no release command, and migrates that database when it starts. */
   migratesItself = false;
   /** When Idunn first tried to stop it. */
@@ -164,6 +166,11 @@ export class Process {
   get isLeftLockedOut(): boolean {
     const isLocked = this.database?.writers.every(({ of }) => of !== this.id) === true;
     return this.signalledAtMs !== null && this.isFencedByServer && isLocked;
+  }
+
+  /** Whether it has a state, and needs no grant to write to it. */
+  get writesUngranted(): boolean {
+    return this.database !== null || this.sharesFiles;
   }
 
   get id(): string {

@@ -5,6 +5,7 @@ import type { Behaviour } from './behaviour.ts';
 import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';
 import { type SimulatedPostgres, withPostgres } from './postgres-plan.ts';
+import { type SimulatedSharing, withSharing } from './shared-plan.ts';
 
 /** A job whose runs take `takesMs`. They exit with the codes in `exits`, in order, and then with 0. */
 export interface SimulatedJob extends Pick<PlannedJob, 'overlap' | 'timeoutMs'> {
@@ -44,6 +45,8 @@ export interface TargetShape {
   readonly migration?: SimulatedMigration;
   /** Needs `attended`, and counts as one of `stores`. */
   readonly postgres?: SimulatedPostgres;
+  /** Needs `attended`. */
+  readonly shared?: SimulatedSharing;
   /** Its binding names a policy with these stages. */
   readonly rollout?: RolloutPolicy;
   /** Its single writer serves reads before its grant. */
@@ -65,11 +68,13 @@ export const OUR_FLEET = 'simulated';
 
 /**
  * A ref with this suffix is built as the opposite kind to its target: attended instead of using the SDK, or the
- * reverse. In PostgreSQL, it has the opposite setting of `overlap`.
+ * reverse. In PostgreSQL, it has the opposite setting of `overlap`. It never has `shared_writers`.
  */
 export const OTHER_KIND = '~';
 export function shapeAt(shape: TargetShape, ref: string): TargetShape {
   if (!ref.endsWith(OTHER_KIND)) return shape;
+  const { shared, ...unshared } = shape;
+  if (shared !== undefined) return unshared;
   if (shape.postgres === undefined) return { ...shape, attended: shape.attended !== true };
   const { overlap, ...rest } = shape.postgres;
   return { ...shape, postgres: overlap ? rest : { ...rest, overlap: true } };
@@ -109,7 +114,7 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   const known = plans.get(asked);
   if (known !== undefined) return known;
   const migrating = withMigration(compiled(target, ref, shape, schema), shape.migration);
-  const plan = withPostgres(migrating, shape.postgres, !shape.migration?.irreversible);
+  const plan = withSharing(withPostgres(migrating, shape.postgres, !shape.migration?.irreversible), shape.shared);
   if (plans.size === PLANS_LIMIT) plans.clear();
   plans.set(asked, plan);
   return plan;

@@ -1,4 +1,5 @@
-import { type Plan, startKindOf, traitsOf } from '@idunn/release';
+import { canonicalJson } from '@idunn/kernel';
+import { type Plan, serverStoreOf, startKindOf, traitsOf } from '@idunn/release';
 import { loginState, usedState } from '../../model/replica-plan.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
@@ -11,8 +12,23 @@ export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 's
 /** A launcher waits for the grant before it starts the program. */
 export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 
-/** The program has state, and yet starts without a gate. Its PostgreSQL role lets it write from its start. */
+/** The program has state, and yet starts without a gate. It can write from its start. */
 export const runsBeforeGrant = (plan: Plan): boolean => traitsOf(plan.state).mayOverlap;
+
+/** The same holds for its SQLite and file stores. It can write to them until its last process is gone. */
+export const sharesFiles = (plan: Plan): boolean => traitsOf(plan.state).sharesFiles;
+
+/** What two builds must have in common to use the same files at once; `null` if the plan permits no such use. */
+const sharingOf = ({ state, launch }: Plan): string | null =>
+  state?.sharedWriters === undefined
+    ? null
+    : canonicalJson([
+        state.root,
+        state.stateId,
+        state.stores,
+        serverStoreOf(state)?.kind ?? null,
+        launch.identity ?? null,
+      ]);
 
 /** PostgreSQL is the only store. Its server proves that a process cannot write, so the process need not be gone. */
 export const isFencedByServer = (plan: Plan): boolean => usedState(plan)?.fence === 'sessions-ended';
@@ -22,10 +38,12 @@ export const checksLeaseRow = (plan: Plan): boolean => plan.state?.lease === 'ro
 
 /**
  * True if the epoch cannot fence: a store or a program checks no lease row, or the two plans keep their rows in
- * different places. In PostgreSQL, two builds write side by side only if both plans permit it.
+ * different places. Two builds write side by side only if both plans permit it.
  */
 function fencedByTree(successor: Plan, predecessor: Plan): boolean {
-  if (successor.state === null || predecessor.state === null) return false;
+  if (successor.state === null) return false;
+  if ([successor, predecessor].some(sharesFiles)) return sharingOf(successor) !== sharingOf(predecessor);
+  if (predecessor.state === null) return false;
   if (loginState(successor) || loginState(predecessor)) return ![successor, predecessor].every(runsBeforeGrant);
   const strongest = [successor.state.fence, predecessor.state.fence].includes('tree-empty');
   return strongest || successor.state.lease !== predecessor.state.lease;
@@ -34,14 +52,14 @@ function fencedByTree(successor: Plan, predecessor: Plan): boolean {
 /** Whether the predecessors must exit before the successor may run or receive a grant. */
 export const endsFirst = (e: DeployEvidence, plan: Plan, predecessors: readonly Replica[]): boolean =>
   standsAlone(plan) ||
-  plan.state?.fence === 'tree-empty' ||
+  (plan.state?.fence === 'tree-empty' && !sharesFiles(plan)) ||
   (isFencedByServer(plan) && isGated(plan)) ||
   predecessors.some((replica) => {
     const other = planOf(e, replica.plan);
     return standsAlone(other) || fencedByTree(plan, other);
   });
 
-/** A build serves or has served, and the plans let the candidate write to PostgreSQL beside it. */
+/** A build serves or has served, and the plans let the candidate write beside it. */
 export function mayOverlap(e: DeployEvidence, plan: Plan, incumbents: readonly Replica[]): boolean {
   return runsBeforeGrant(plan) && incumbents.length > 0 && !endsFirst(e, plan, incumbents);
 }
@@ -52,7 +70,7 @@ export const handoverEndsFirst = (
   { successor, predecessors, migrates, stopsFirst }: Handover,
 ): boolean => migrates ?? stopsFirst ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors);
 
-/** The services of both sides write to PostgreSQL during the handover. The lease covers only companions and jobs. */
+/** The services of both sides write during the handover. The lease covers only companions and jobs. */
 export const handoverOverlaps = (e: DeployEvidence, handover: Handover): boolean =>
   runsBeforeGrant(planOf(e, handover.successor.subject.plan)) && !handoverEndsFirst(e, handover);
 

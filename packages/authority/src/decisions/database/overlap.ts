@@ -1,11 +1,13 @@
 import { fencedMigration } from '../../records/migration.ts';
+import type { Deployable } from '../../records/replica.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitLease, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareLease } from '../candidate/launch.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
-import { mayOverlap, runsBeforeGrant } from '../checks/strategy.ts';
+import { mayOverlap, runsBeforeGrant, sharesFiles } from '../checks/strategy.ts';
 import { persist } from '../steps/decision.ts';
-import { isGone, planOf } from '../steps/evidence.ts';
-import { type Fallible } from '../steps/steps.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { bestEffort, type Fallible, type Steps } from '../steps/steps.ts';
 import { lockOut } from './roles.ts';
 
 /**
@@ -15,7 +17,7 @@ import { lockOut } from './roles.ts';
 export function* chooseOverlap(at: CandidateContext): Fallible {
   const { tx, e, plan } = at;
   if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
-  if (!mayOverlap(e, plan, incumbentsOf(e))) yield persist(tx.state, { stopsFirst: true });
+  if (!mayOverlap(e, plan, incumbentsOf(e)) || !mayShareFiles(at)) yield persist(tx.state, { stopsFirst: true });
   // That restart makes these checks, and is moving the lease.
   if (isRestarting(tx, e, true)) return;
   if (e.rows.kind === 'absent') yield* prepareLease(e, at.subject, at.untilMs);
@@ -25,4 +27,24 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
   for (const { document, plan: digest } of incumbentsOf(e)) {
     if (isGone(e, document.activation)) yield* lockOut(e, planOf(e, digest), document.activation, at.untilMs);
   }
+}
+
+/**
+ * Files are shared only with one incumbent that serves. Nothing can lock out the children of a dead one, which may
+ * hold a database's lock, so they are stopped first.
+ */
+function mayShareFiles({ tx, e, plan }: CandidateContext): boolean {
+  if (!sharesFiles(plan)) return true;
+  const { admitted, stranded } = e.target;
+  const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
+  return serves && tx.request.kind !== 'continuity';
+}
+
+/** `idunn restart` has no rehearsal, so it asks here whether a second process can use the live files (I10). */
+export function* checkSharing(tx: TransactionRecord, e: DeployEvidence, { plan }: Deployable): Steps {
+  if (tx.stopsFirst || !sharesFiles(planOf(e, plan))) return;
+  const found = yield* bestEffort(e, { kind: 'check-sharing', plan }, 'the check of the journal mode', 1);
+  if (found?.unshared === null) return;
+  const warning = `The old process stopped first: ${found?.unshared ?? 'the files could not be checked'}.`;
+  yield persist(tx.state, { stopsFirst: true, warnings: [warning] });
 }

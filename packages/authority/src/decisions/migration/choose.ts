@@ -134,9 +134,9 @@ export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !=
 export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migration): boolean =>
   kind === 'migrate' && unmarked(from) === to && migrations.every((place) => place === plan.transition?.everyRelease);
 
-/** True for a state with a server if no step has a program. Idunn then opens no role for a run. */
+/** True if every release is compared, and no step has a program. Idunn then begins no run. */
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
-  traitsOf(plan.state).hasServer &&
+  traitsOf(plan.state).comparesEveryRelease &&
   migration.kind === 'migrate' &&
   stepsOf(plan, migration).every(({ run }) => run === null);
 

@@ -25,7 +25,8 @@ export function withFindings(
   const { admitted, stranded, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
   const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
-  const overlaps = isRoutine && serves && mayOverlap(e, plan, [admitted]) && database.breaksOld.length === 0;
+  const isHarmless = database.breaksOld.length === 0 && database.unshared === undefined;
+  const overlaps = isRoutine && serves && mayOverlap(e, plan, [admitted]) && isHarmless;
   const backsUp = !isRoutine || database.changesState || traitsOf(plan.state).backsUpEveryRelease;
   // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
   const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');

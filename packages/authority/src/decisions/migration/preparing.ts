@@ -37,7 +37,7 @@ export function* planMigration(
 }
 
 /**
- * A migration without steps, for a release that has served on a PostgreSQL database before. Its release command does
+ * A migration without steps, for a release that has served on a compared state before. Its release command does
  * not run again, but its rehearsal still decides how it takes over.
  */
 export function rehearsalOnly({ state }: Plan, found: FoundState | null): { readonly migration?: Migration } {
@@ -81,7 +81,7 @@ export function migrationFor(
   // One backup must fit both the old build and the new build.
   const migration = { ...chosen.value, from: found.schema };
   if (layoutOf(found.state) === layoutOf(withoutAdded(plan.state, found.state))) return ok(migration);
-  // A plan with PostgreSQL cannot leave out its every-release step. Its backup has every store that it can change.
+  // A plan that compares every release cannot leave out that step. Its backup has every store that it can change.
   const hasDatabase = traitsOf(plan.state).comparesEveryRelease;
   if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
@@ -97,7 +97,7 @@ export function stateIn(state: StateContract, rows: Readonly<Record<string, Leas
   return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
 }
 
-/** An every-release program also creates the tables of an empty state. PostgreSQL is always rehearsed. */
+/** An every-release program also creates the tables of an empty state. A compared state is always rehearsed. */
 function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
   return state === null || (run === null && !traitsOf(state).comparesEveryRelease)

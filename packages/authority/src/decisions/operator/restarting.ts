@@ -8,6 +8,7 @@ import { drainAhead, pauseNote, pauseOf } from '../candidate/pause.ts';
 import { passPermit } from '../checks/permit.ts';
 import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from '../checks/release-files.ts';
 import { endIsProvable } from '../checks/strategy.ts';
+import { checkSharing } from '../database/overlap.ts';
 import { whyUnfit } from '../migration/cut.ts';
 import { isPast, nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
@@ -25,6 +26,7 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   const freeze = yield* passFreeze(tx, e, 'planned');
   const plan = planOf(e, replica.plan);
   yield* passFiles(tx, e, replica, plan);
+  yield* checkSharing(tx, e, replica);
   const pause = pauseOf(tx, e, plan, null);
   const foreignMs = yield* drainAhead(e, plan, pause);
   const issued = { ...issue(tx, e, deployableOf(replica)), freeze };

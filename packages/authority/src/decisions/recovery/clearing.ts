@@ -7,7 +7,7 @@ import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { endsFirst, isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
+import { endsFirst, isFencedByServer, runsBeforeGrant, sharesFiles, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
@@ -107,8 +107,8 @@ export function* endProcess(...[e, launch, plan, options]: Parameters<typeof sto
 }
 
 /**
- * Stops a launch and waits until its exit is observed. With `wholeTree`, every child process must be confirmed gone
- * too. Where the database server is the fence, a process that survives its stop blocks nothing.
+ * Stops a launch and waits until its exit is observed. With `wholeTree` or shared files, every child process must be
+ * confirmed gone too. Where the database server is the fence, a process that survives its stop blocks nothing.
  */
 export function* stopProcess(
   e: DeployEvidence,
@@ -119,7 +119,7 @@ export function* stopProcess(
   const effect = { kind: 'end-process', activation: launch.id, handle: handleOf(e, launch), graceMs } as const;
   const answered = yield* ask(e, effect);
   const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
-  if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree)) return;
+  if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree && !sharesFiles(plan))) return;
   // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
   // mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;

@@ -210,6 +210,8 @@ export interface EffectShapes extends SiteEffectShapes {
   /** `null`: the grant was never used. */
   'revoke-migration': { asks: MigrationAsks; answers: MigrationEnd | null };
   'compare-state': { asks: MigrationAsks; answers: 'unchanged' | 'may-differ' };
+  /** Why a second process could not use the live files; `null` if it could. */
+  'check-sharing': { asks: { plan: Digest }; answers: { unshared: string | null } };
   'discard-undo': { asks: MigrationAsks; answers: 'discarded' };
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Removes all members from the plan's route, and reads the route back. */
@@ -254,6 +256,7 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'back-up',
   'migrate',
   'compare-state',
+  'check-sharing',
   'discard-undo',
   'verify-backup',
   'replace-state',
@@ -283,6 +286,7 @@ export function effectKey(effect: Effect): string {
     case 'migrate':
     case 'revoke-migration':
     case 'compare-state':
+    case 'check-sharing':
     case 'discard-undo':
     case 'replace-state':
     case 'prepare-lease':

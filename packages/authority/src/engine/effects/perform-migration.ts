@@ -8,6 +8,11 @@ export async function readState(context: Performing, effect: EffectOf<'read-stat
   return ok({ state, rows: state === null ? absent : await context.machine.lease.read(state) });
 }
 
+export async function checkSharing(context: Performing, effect: EffectOf<'check-sharing'>): Promise<Outcome<unknown>> {
+  const unshared = await context.machine.migration?.whyUnshared?.(await planOf(context, effect), context.signal);
+  return ok({ unshared: unshared === undefined ? 'its machine cannot check the files' : unshared });
+}
+
 type WithGrant = 'back-up' | 'migrate' | 'revoke-migration' | 'compare-state' | 'discard-undo';
 
 /** Performs the effects that use the migration driver. */

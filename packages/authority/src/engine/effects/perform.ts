@@ -15,7 +15,7 @@ import { emptyRoute } from './empty-route.ts';
 import { compareContracts } from './perform-contracts.ts';
 import { awaitRequests, countInFlight, holdRoute } from './perform-hold.ts';
 import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
-import { accepting, migration, readState } from './perform-migration.ts';
+import { accepting, checkSharing, migration, readState } from './perform-migration.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { restoreRoute } from './restore-route.ts';
 
@@ -83,6 +83,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'compare-state':
     case 'discard-undo':
       return migration(context, effect);
+    case 'check-sharing':
+      return checkSharing(context, effect);
     case 'verify-backup':
     case 'replace-state':
       return restore(context, effect);

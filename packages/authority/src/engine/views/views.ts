@@ -8,6 +8,7 @@ import {
   type Steward,
   serverStoreOf,
   traitsOf,
+  writersOfFiles,
 } from '@idunn/release';
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
@@ -212,6 +213,7 @@ export async function targetView(
     ),
     lease: rows === null ? null : leaseOf(rows),
     ...serverView(plan?.state ?? null),
+    ...filesView(plan),
     route:
       route?.kind === 'seen' && contract !== null
         ? {
@@ -333,6 +335,11 @@ function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView
     members: members.filter((member) => member.absent === undefined).map(shown),
     ...(absent.length === 0 ? {} : { absent }),
   };
+}
+
+function filesView(plan: Plan | null | undefined): Pick<TargetView, 'files'> {
+  const files = plan && writersOfFiles(plan);
+  return files ? { files } : {};
 }
 
 /** The view has one field for each kind of server, which is named after the kind. */

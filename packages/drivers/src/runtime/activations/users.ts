@@ -16,8 +16,9 @@ export async function withDynamicUsers<Asked extends Pick<LaunchRequest, 'target
   const reserved = await supervisor.reserveUsers(asked.target, asked.launch, release);
   if (!reserved.ok || reserved.value === undefined) return reserved.ok ? ok(asked) : reserved;
   const { users } = reserved.value;
-  // A gated program never runs beside its predecessor. It keeps one user, because it may own undeclared files.
-  const isGated = asked.state?.lease === 'file' && !traitsOf(asked.state).mayOverlap;
-  const identity = isGated ? { ...reserved.value, users: [users[0]] as const } : reserved.value;
+  // A gated program may own undeclared files, and shared writers open each other's. Both keep one user.
+  const { mayOverlap, sharesFiles } = traitsOf(asked.state);
+  const keepsUser = asked.state?.lease === 'file' && (!mayOverlap || sharesFiles);
+  const identity = keepsUser ? { ...reserved.value, users: [users[0]] as const } : reserved.value;
   return ok({ ...asked, launch: { ...asked.launch, identity } });
 }

@@ -87,7 +87,7 @@ export function createProcessSupervisor(
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
   const tickets = new TicketCache(roots.runtime);
-  const { settleState, closeState, ...users } = stateUsers(options, (id) => tickets.of(id), find);
+  const { settleState, closeState, ...users } = stateUsers(options, (id) => tickets.of(id), find, launches);
   /** The exits of this daemon's children, kept until each is retired. */
   const exits = new Map<string, Promise<Exit>>();
   /** Activations that are being stopped. No new process may join them. */

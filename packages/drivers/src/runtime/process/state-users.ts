@@ -1,6 +1,8 @@
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
+import { traitsOf } from '@idunn/release';
 import { StateAccess, type StateUser } from '../../system/user/access-grants.ts';
 import type { SeparateUsers, StartRequest } from '../supervisor/port.ts';
+import type { Launches } from './launches.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';
 import { runsAs } from './start.ts';
@@ -21,12 +23,24 @@ export function stateUsers(
   { lease, roots }: ProcessDriverOptions,
   ticketOf: (activation: string) => Ticket | null,
   find: (target: string, activation: string) => Promise<Evidence<unknown>>,
+  launches: Pick<Launches, 'all'>,
 ): StateUsers {
   const states = lease === undefined ? null : new StateAccess(lease);
 
   function userOf(activation: string): StateUser | null {
     const { runs, state } = ticketOf(activation) ?? {};
     return runs === undefined || state === undefined ? null : { activation, state, runs };
+  }
+
+  /** Whether another launch of the target may run, and write to the files without the lease. */
+  async function isSharedBeside(ended: string): Promise<boolean> {
+    const [all, target] = [await launches.all(), ticketOf(ended)?.target];
+    if (all.kind !== 'seen') return traitsOf(ticketOf(ended)?.state).sharesFiles;
+    for (const { activation, ...one } of all.value) {
+      if (one.target !== target || activation === ended || !traitsOf(ticketOf(activation)?.state).sharesFiles) continue;
+      if ((await find(one.target, activation)).kind !== 'absent') return true;
+    }
+    return false;
   }
 
   return {
@@ -41,7 +55,7 @@ export function stateUsers(
     },
     async closeState(activation) {
       const user = userOf(activation);
-      if (user !== null) await states?.end(user);
+      if (user !== null) await states?.end(user, () => isSharedBeside(activation));
     },
     async openState(activation) {
       const user = userOf(activation);

@@ -73,7 +73,7 @@ export type CopyAnswer =
   /** `denied`: the copier's user may not read all of the state. */
   | { readonly kind: 'failed' | 'denied'; readonly because: string };
 
-export const sourceAt = (name: string, { as, owners }: CopyOrders): SourceFile => ({
+export const sourceAt = (name: string, { as, owners }: Pick<CopyOrders, 'as' | 'owners'>): SourceFile => ({
   name,
   isForeign: as === 'root',
   owners,

@@ -17,6 +17,7 @@ import { closeState, openState } from '../../system/user/state-access.ts';
 import { backUpFor } from '../backups/before-migration.ts';
 import { type BackupFile, backupAt } from '../backups/directory.ts';
 import { stateOf } from '../backups/restore.ts';
+import { whyLiveUnshared } from '../sharing/findings.ts';
 import type { ServerMigration } from '../store/server-port.ts';
 import { serverFor } from '../store/stores.ts';
 import type { MigrationDeps } from './deps.ts';
@@ -124,6 +125,9 @@ export class Migrations implements MigrationPort {
     }).catch(() => false);
   }
 
+  whyUnshared: NonNullable<MigrationPort['whyUnshared']> = (plan, signal) =>
+    whyLiveUnshared(stateOf(plan), this.#deps.backup.scratch.contextOf(`sharing-${plan.target}`, signal));
+
   async discardUndo({ id, plan }: MigrationGrant): Promise<Outcome<'discarded'>> {
     const dropped = await databaseUndoOf(this.#deps, stateOf(plan))?.discard(id);
     return dropped?.ok === false ? dropped : ok('discarded');
@@ -171,6 +175,8 @@ export class Migrations implements MigrationPort {
     const migrate = async (): Promise<TasksEnd> => {
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
       if (steps.value.count === 0 || !traitsOf(state).hasFiles) return warned(await runPrograms());
+      // The incumbent has the files open and goes on writing, so they are neither handed over nor checked.
+      if (grant.overlap) return warned(await runPrograms());
       // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
@@ -227,7 +233,7 @@ export class Migrations implements MigrationPort {
     if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
     if (!aside.ok) return aside;
-    if (traitsOf(grant.plan.state).hasFiles) await this.#closeFiles(grant);
+    if (traitsOf(grant.plan.state).hasFiles && !grant.overlap) await this.#closeFiles(grant);
     const detail = `the old stores are in ${aside.value}`;
     const explained = (await database?.explain(known)) ?? known;
     const end = aside.value === null ? explained : { ...known, outcome: 'succeeded' as const, detail };

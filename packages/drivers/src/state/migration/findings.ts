@@ -1,4 +1,5 @@
 import { FINDINGS_LIMIT } from '@idunn/authority';
+import type { RowCounts } from '../copy/copy-orders.ts';
 
 /** The longest finding that a record holds. */
 const FINDING_CHARACTERS = 1_000;
@@ -9,6 +10,9 @@ export function bounded(findings: readonly string[]): readonly string[] {
   const rest = findings.length > kept ? [`and ${findings.length - kept} more`] : [];
   return [...findings.slice(0, kept).map((text) => text.slice(0, FINDING_CHARACTERS).toWellFormed()), ...rest];
 }
+
+export const emptiedSince = (before: RowCounts = {}, after: RowCounts = {}): readonly string[] =>
+  Object.entries(before).flatMap(([table, rows]) => (rows > 0 && after[table] === 0 ? [table] : []));
 
 /** A migration may mean to empty a table. Often it does not, as when rebuilding a parent table deletes its children. */
 export function warnOfEmptied(tables: readonly string[]): readonly string[] {

@@ -15,7 +15,7 @@ import { orWithoutOverlays } from '../trial/fallback.ts';
 import type { TrialCopy } from '../trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
-import { warnOfEmptied } from './findings.ts';
+import { emptiedSince, warnOfEmptied } from './findings.ts';
 import { type CopyRun, migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
 import { NO_START, startOnCopy } from './start-on-copy.ts';
@@ -41,9 +41,9 @@ export async function rehearseChange(
   if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
   await backgroundWork.getStore()?.addDisk(directory);
   const server = serverFor(deps.servers, state);
-  if (server !== null) {
+  if (traitsOf(state).comparesEveryRelease) {
     // An earlier deployment may have failed to drop its clone.
-    if (change.incumbent !== undefined) await server.undoOf(state).discard();
+    if (change.incumbent !== undefined) await server?.undoOf(state).discard();
     const rehearsed = await rehearseDatabase(deps, server, change, signal);
     if (!rehearsed.ok) return rehearsed;
     const { backsUpEveryRelease } = traitsOf(state);
@@ -89,7 +89,8 @@ async function withOutlook(
 ): Promise<Outcome<MigrationRehearsal>> {
   const state = stateOf(plan);
   const database = databaseUndoOf(deps, state);
-  if (incumbent === undefined || database === null) return ok(rehearsed);
+  if (database === null) return ok({ ...rehearsed, undo: withFiles(deps, state, null) });
+  if (incumbent === undefined) return ok(rehearsed);
   const found = await database.outlook();
   if (!found.ok) return found;
   const { prepareMs, ...outlook } = found.value;
@@ -111,8 +112,7 @@ async function tryOnCopy(
     rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
   if (!started.ok) return started;
   // A copy that warns may have had no rows to begin with.
-  const before = Object.entries(copy.warnings.length === 0 ? run.rows : {});
-  const emptied = before.flatMap(([table, rows]) => (rows > 0 && migrated.value.rows?.[table] === 0 ? [table] : []));
+  const emptied = emptiedSince(copy.warnings.length === 0 ? run.rows : {}, migrated.value.rows);
   const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...started.value.warnings];
   const { programMs } = started.value;
   return ok({

@@ -13,7 +13,7 @@ export interface CatalogComparison {
 type Difference = readonly [change: string, breaks?: string | false, breaksRunning?: string];
 
 /** Compares two schemas. A renamed table or column counts as dropped and added. */
-export function compareCatalogs(before: Catalog, after: Catalog): CatalogComparison {
+export function compareCatalogs(before: Omit<Catalog, 'schema'>, after: Omit<Catalog, 'schema'>): CatalogComparison {
   const found = [
     ...match(before.tables, after.tables, {
       dropped: ({ kind, name }) => [`drops the ${kind} ${name}`, `the ${kind} ${name} is gone`],

@@ -21,7 +21,7 @@ export interface FilesSurvey {
 }
 
 /** Looks at a store of files at a cost that does not grow with it. The upper levels come first. */
-export function survey(top: SyncPinned, orders: CopyOrders): FilesSurvey {
+export function survey(top: SyncPinned, orders: Pick<CopyOrders, 'as' | 'owners'>): FilesSurvey {
   const [directories, databases, owners] = [['.'], new Set<string>(), new Set<string>()];
   let [names, bytes] = [0, 0];
   for (const [index, above] of directories.entries()) {

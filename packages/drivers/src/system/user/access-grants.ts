@@ -1,6 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
-import { type StateContract, withoutServer } from '@idunn/release';
+import { type StateContract, traitsOf, withoutServer } from '@idunn/release';
 import type { RunsAs } from './setpriv.ts';
 import { closeState, letRead, openState } from './state-access.ts';
 
@@ -31,13 +31,14 @@ export class StateAccess {
     return this.#inTurn(state, () => openState(state, runs));
   }
 
-  /** Before a program starts, ensures that only the lease holder can write (I1). */
+  /** Before a program starts, ensures that only the lease holder can write (I1), unless writers share the files. */
   async settle(
     { state, runs }: StateUser,
     lives: (activation: string) => Promise<boolean>,
     users?: readonly number[],
   ): Promise<Outcome<'settled'>> {
     return this.#inTurn(state, async () => {
+      if (traitsOf(state).sharesFiles) return openState(state, runs).then((open) => (open.ok ? ok('settled') : open));
       const holder = await this.#holder(state);
       const held = holder.kind === 'seen' && holder.value !== null && (await lives(holder.value));
       const done = held ? await letRead(state, runs) : await closeState(state, runs, users);
@@ -45,12 +46,12 @@ export class StateAccess {
     });
   }
 
-  /** Closes the state after an activation is gone, unless another one holds the lease by now. */
-  end({ activation, state, runs }: StateUser): Promise<Outcome<'closed' | 'kept'>> {
+  /** Closes the state after an activation is gone, unless another one holds the lease by now, or shares the files. */
+  end({ activation, state, runs }: StateUser, isShared?: () => Promise<boolean>): Promise<Outcome<'closed' | 'kept'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);
       const others = holder.kind === 'seen' && holder.value !== null && holder.value !== activation;
-      return others ? ok('kept') : closeState(state, runs);
+      return others || (await isShared?.()) ? ok('kept') : closeState(state, runs);
     });
   }
 

@@ -72,7 +72,8 @@ function rareActions(status: TargetStatus): readonly Action[] {
   const { target, admitted, lease, static: site, machine, desired, freezes, hold } = status;
   const verbOf = (kind: string) =>
     [...freezes, hold].some((one) => one?.clearedBy === `idunn ${kind} clear ${target}`) ? 'clear' : 'engage';
-  const scales = admitted && (lease === null || serverStoreOf(status)?.overlap) && (!machine || machine.cluster);
+  const scales =
+    admitted && (lease === null || (serverStoreOf(status)?.overlap && !status.files)) && (!machine || machine.cluster);
   const actions: (Action | null)[] = [
     scales ? { kind: 'scale', target } : null,
     status.url?.startsWith('http') ? { kind: status.maintenance ? 'end-maintenance' : 'maintenance', target } : null,

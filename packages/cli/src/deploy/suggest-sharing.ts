@@ -1,0 +1,18 @@
+import type { OutcomeEvent } from '@idunn/client';
+import type { Context } from '../context.ts';
+
+/** A shorter wait is not worth the risk of two writers. */
+const LONG_WAIT_MS = 2_000;
+
+/** After a deployment that made visitors wait long, names the setting that would have spared them. */
+export async function suggestSharing({ client, json, environment }: Context, event: OutcomeEvent): Promise<void> {
+  const { target, outcome, requests } = event;
+  if (json || outcome !== 'admitted' || requests.longestHoldMs <= LONG_WAIT_MS) return;
+  const status = await client.status(target);
+  const files = status.ok ? status.value.targets.find((one) => one.target === target)?.files : undefined;
+  if (files?.canShare !== true || files.sharedWriters) return;
+  environment.out.write(
+    `  If several processes of ${target} can use its data at once, shared_writers = true under [state] in ` +
+      `bindings/${target}.toml spares visitors this wait. The guide to migrations explains the risk.\n`,
+  );
+}

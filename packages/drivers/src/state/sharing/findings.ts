@@ -1,0 +1,96 @@
+import { type CopyContext, runProgram } from '@idunn/kernel/helper';
+import type { StateContract, StateStore } from '@idunn/release';
+import type { RunsAs } from '../../system/user/setpriv.ts';
+import { compareCatalogs } from '../server/compare.ts';
+import type { SqliteCatalog } from './sqlite-catalog.ts';
+
+const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
+/** Enough for schemas with 100,000 columns. */
+const ANSWER_LIMIT = 16 * 1_024 ** 2;
+const NO_TABLES: SqliteCatalog = { tables: [], enums: [], others: [] };
+
+export interface InspectorOrders {
+  readonly root: string;
+  readonly stores: readonly StateStore[];
+  /** Only for a copy. Of live files, the inspector reads a few bytes, and takes no lock (I7). */
+  readonly readsSchemas?: true;
+  /** Databases that were found earlier. The search of a large store may miss them now. */
+  readonly known?: readonly string[];
+  readonly as?: RunsAs;
+}
+
+export interface FoundDatabase {
+  /** Relative to the root. */
+  readonly path: string;
+  readonly mode: 'wal' | 'journal' | 'encrypted';
+  readonly catalog?: SqliteCatalog;
+}
+
+export type InspectorAnswer =
+  | { readonly kind: 'inspected'; readonly databases: readonly FoundDatabase[] }
+  | { readonly kind: 'failed'; readonly because: string };
+
+export interface SharingFindings {
+  readonly changes: readonly string[];
+  /** Why the running build may fail on the new schema. */
+  readonly breaks: readonly string[];
+  /** Why two builds cannot use the files at once, whatever their schemas; `null` if they can. */
+  readonly unshared: string | null;
+}
+
+const inspect = (orders: InspectorOrders, context: CopyContext): Promise<InspectorAnswer> =>
+  runProgram<InspectorAnswer>(INSPECTOR, orders, { ...context, answerLimit: ANSWER_LIMIT });
+
+const databasesOf = (found: InspectorAnswer): readonly FoundDatabase[] =>
+  found.kind === 'failed' ? [] : found.databases;
+
+/** Outside WAL mode, one build's readers and the other's writers lock each other out. Doubt counts as no (I10). */
+function whyUnshared(found: InspectorAnswer, when = ''): string | null {
+  if (found.kind === 'failed') return `Idunn cannot read the databases${when}: ${found.because}`;
+  const odd = found.databases.find(({ mode }) => mode !== 'wal');
+  if (odd === undefined) return null;
+  return odd.mode === 'encrypted'
+    ? `${odd.path} is encrypted, so Idunn cannot check it`
+    : `${odd.path} is not in WAL mode${when} (PRAGMA journal_mode = WAL sets it)`;
+}
+
+export const whyLiveUnshared = async ({ root, stores }: StateContract, context: CopyContext): Promise<string | null> =>
+  whyUnshared(await inspect({ root, stores }, context));
+
+/**
+ * Reads the schemas of a copy on which no program has run. The returned function compares them with the schemas then,
+ * and checks the journal modes of the live files and of the copy.
+ */
+export async function watchSchemas(
+  { root, stores }: StateContract,
+  copy: { readonly path: string; readonly runs: RunsAs | null },
+  context: CopyContext,
+): Promise<(isChanged: boolean) => Promise<SharingFindings>> {
+  const live = await inspect({ root, stores }, context);
+  const known = databasesOf(live).map(({ path }) => path);
+  // The users of a container with a range of ids cannot read each other's files.
+  const as = copy.runs === null || copy.runs.range !== undefined ? {} : { as: copy.runs };
+  const orders = { root: copy.path, stores, known, readsSchemas: true, ...as } as const;
+  const before = await inspect(orders, context);
+  const missing = known.find((path) => !databasesOf(before).some((one) => one.path === path));
+  return async (isChanged) => {
+    const after = isChanged ? await inspect(orders, context) : before;
+    const unread = before.kind === 'failed' ? whyUnshared(before, ' of the copy') : null;
+    const lack = missing === undefined ? null : `the copy lacks ${missing}, so Idunn cannot compare its schema`;
+    const ofNew = isChanged || after.kind === 'failed' ? whyUnshared(after, ' after the new version has run') : null;
+    const isRead = before.kind === 'inspected' && after.kind === 'inspected';
+    const compared = isRead ? compareDatabases(before.databases, after.databases) : { changes: [], breaks: [] };
+    return { ...compared, unshared: whyUnshared(live) ?? unread ?? lack ?? ofNew };
+  };
+}
+
+function compareDatabases(before: readonly FoundDatabase[], after: readonly FoundDatabase[]) {
+  const paths = [...new Set([...before, ...after].map(({ path }) => path))];
+  const compared = paths.map((path) => {
+    const catalogIn = (all: readonly FoundDatabase[]) => all.find((one) => one.path === path)?.catalog ?? NO_TABLES;
+    const { changes, breaks } = compareCatalogs(catalogIn(before), catalogIn(after));
+    const named = (text: string): string => (paths.length === 1 ? text : `${text} in ${path}`);
+    return { changes: changes.map(named), breaks: breaks.map(named) };
+  });
+  return { changes: compared.flatMap(({ changes }) => changes), breaks: compared.flatMap(({ breaks }) => breaks) };
+}

@@ -1,0 +1,48 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding, placesOfPlan } from '../combinations/places.ts';
+import { faultAt } from '../configuration/document.ts';
+import type { ConfigFault } from '../configuration/fault.ts';
+import type { Plan } from '../model/plan.ts';
+import { isServerKind, traitsOf } from '../model/traits.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+
+const FIELD = ['state', 'shared_writers'] as const;
+
+/** Whether the plan lets two builds write to the stores in the root. */
+export const sharesWriters = ({ state, rollout }: Binding): boolean =>
+  state?.shared_writers === true && rollout.strategy !== 'stop-then-start';
+
+export function checkSharedWriters({ recipe }: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+  if (binding.state?.shared_writers !== true || recipe.state === undefined) return [];
+  const cell = refusedCell('shared-writers', placesOfBinding(binding));
+  const where = 'state.shared_writers needs one replica on one machine';
+  if (cell !== null) return cellFaults(cell, document, FIELD, 'feature-not-yet-supported', where);
+  const why = whyNotShared(recipe, binding);
+  return why === null ? [] : [faultAt(document, FIELD, 'invalid-value', `state.shared_writers ${why}`)];
+}
+
+function whyNotShared({ state: asked, health }: Recipe, { state, workload }: Binding): string | null {
+  if (asked?.store.every(({ kind }) => isServerKind(kind))) {
+    return 'needs a SQLite or file store in the recipe: for PostgreSQL alone, write overlap = true instead';
+  }
+  if (health?.kind === 'idunn') return 'is for an unmodified program, and this one uses the SDK: take it out';
+  if (workload.alternate_user !== undefined)
+    return 'needs one user for both versions: take workload.alternate_user out';
+  if (state?.mysql !== undefined) return 'cannot let two versions use a MySQL store: take it out';
+  if (state?.postgres !== undefined && state.overlap === false)
+    return 'contradicts overlap = false: take one of them out';
+  return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
+}
+
+/** What `status` says about a plan's stores in the root. A program that uses the SDK has no such choice. */
+export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
+  const { state, health, rollout, transition, launch } = plan;
+  if (state === null || state.stores.length === 0 || health.kind === 'idunn') return null;
+  const isRuledOut = rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || state.mysql;
+  const canShare =
+    !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;
+  return { sharedWriters: traitsOf(state).sharesFiles, canShare };
+}

@@ -1,0 +1,29 @@
+import type { Plan } from '@idunn/release';
+import type { SimulatedPostgres } from './postgres-plan.ts';
+
+/** A target with `shared_writers`. Beside PostgreSQL, `postgres` says how it migrates. */
+export interface SimulatedSharing extends Pick<SimulatedPostgres, 'releaseCommand' | 'changes'> {
+  /** Its SQLite database is not in WAL mode. */
+  readonly hasJournal?: true;
+}
+
+export function withSharing(plan: Plan, how: SimulatedSharing | undefined): Plan {
+  const { state, launch, transition } = plan;
+  if (how === undefined || state === null) return plan;
+  const shared = { ...state, sharedWriters: {} };
+  if (state.postgres) return { ...plan, state: { ...shared, postgres: { ...state.postgres, overlap: true } } };
+  const run = how.releaseCommand ? { program: launch.program, args: [] } : null;
+  const step = { from: [state.schema], to: state.schema, run, reversible: true, timeoutMs: 500 };
+  const chain = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
+  return {
+    ...plan,
+    state: shared,
+    transition: {
+      kind: transition?.kind ?? 'none',
+      migrations: [...chain, step],
+      everyRelease: chain.length,
+      ...(how.releaseCommand && { releaseCommand: true }),
+      permitsIrreversible: true,
+    },
+  };
+}
