@@ -20,7 +20,7 @@ export function writersText({
 /** The same for SQLite and file stores. */
 export const fileWritersText = (sharedWriters: boolean): string =>
   sharedWriters
-    ? 'old and new version both write during a deployment, unless that would break the old one or SQLite is not in WAL mode'
+    ? 'old and new version both write during a deployment, if the old one survives and SQLite is in WAL mode'
     : writersText({ overlap: false, hasFiles: false });
 
 /** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */

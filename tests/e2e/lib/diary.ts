@@ -58,7 +58,7 @@ ${hasWorker ? `[[process]]\nid = "worker"\nsettle_ms = 100\nrehearse = false\n${
 schema = "diary/1"
 ${
   image === null
-    ? 'store = [{ id = "db", kind = "sqlite", path = "diary.db" }, { id = "uploads", kind = "files", path = "uploads" }]'
+    ? 'store = [{ id = "db", kind = "sqlite", path = "diary.db" }, { id = "up", kind = "files", path = "uploads" }]'
     : 'store = [{ id = "data", kind = "files", path = "data", mount = "/data" }]'
 }
 `;

@@ -24,7 +24,8 @@ export function checkSharedWriters({ recipe }: RecipeDocument, { binding, docume
   return why === null ? [] : [faultAt(document, FIELD, 'invalid-value', `state.shared_writers ${why}`)];
 }
 
-function whyNotShared({ state: asked, health }: Recipe, { state, workload }: Binding): string | null {
+function whyNotShared({ state: asked, health }: Recipe, { state, workload, source }: Binding): string | null {
+  if (source.server) return 'would let two database servers write the same files: take it out';
   if (asked?.store.every(({ kind }) => isServerKind(kind))) {
     return 'needs a SQLite or file store in the recipe: for PostgreSQL alone, write overlap = true instead';
   }
@@ -37,10 +38,10 @@ function whyNotShared({ state: asked, health }: Recipe, { state, workload }: Bin
   return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
 }
 
-/** What `status` says about a plan's stores in the root. A program that uses the SDK has no such choice. */
+/** What `status` says about a plan's stores in the root. Only a rehearsed program has the choice. */
 export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
-  const { state, health, rollout, transition, launch } = plan;
-  if (state === null || state.stores.length === 0 || health.kind === 'idunn') return null;
+  const { state, rehearsal, rollout, transition, launch } = plan;
+  if (state === null || state.stores.length === 0 || rehearsal === null) return null;
   const isRuledOut = rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || state.mysql;
   const canShare =
     !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;

@@ -10,7 +10,7 @@ import { AWAY, serverAway } from './postgres.ts';
 
 const DUMP_MS = 40;
 
-/** Adds to a migration port what a state in PostgreSQL needs: the findings, and a role for each run. Shared files need the findings too. */
+/** Adds to a migration port the findings of a compared state, and in PostgreSQL a role for each run. */
 export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'], port: MigrationPort): MigrationPort {
   const refOf = ({ plan }: StateChange): string => world.refs.get(plan.source.commit) ?? '';
   const databaseOf = ({ plan }: StateChange) => world.databaseOf(plan.target);
