@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { test } from 'node:test';
+import { noPostgres, startPostgres } from '@idunn/drivers/testing';
 import { DIARY, makeDiary } from './lib/diary.ts';
-import type { Outcome } from './lib/fleet.ts';
+import { makeFleet, type Outcome } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
+import { addOrders, BREAKING, COMPATIBLE } from './lib/orders.ts';
 import { IS_ROOT } from './lib/users.ts';
 
 test('shared_writers decides for each command whether two versions overlap', { skip: needsGroups }, async (t) => {
@@ -61,4 +63,25 @@ test('shared_writers decides for each command whether two versions overlap', { s
     assert.match((await fleet.idunn('status', DIARY)).out, /one version writes at a time/);
     assert.match((await fleet.idunn('rollback', DIARY, '--json')).out, /may write to its files beside another build/);
   });
+});
+
+test('PostgreSQL with uploads overlaps, unless its migration breaks', {
+  skip: needsGroups || noPostgres(),
+}, async (t) => {
+  await using server = await startPostgres();
+  const fleet = await makeFleet(t);
+  await fleet.daemon();
+  const recipe = '\n[[state.store]]\nid = "uploads"\nkind = "files"\npath = "uploads"\n';
+  const orders = await addOrders(fleet, server.url, { state: 'shared_writers = true', recipe });
+  async function overlaps(): Promise<boolean> {
+    const { outcome } = await fleet.up('orders');
+    assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome.refusal));
+    assert.equal((await fetch(orders.url, { method: 'POST' })).ok, true);
+    return outcome.migration?.overlap === true && outcome.pause === undefined;
+  }
+  await overlaps();
+  await orders.migrate(COMPATIBLE);
+  assert.equal(await overlaps(), true);
+  await orders.migrate(BREAKING);
+  assert.equal(await overlaps(), false);
 });
