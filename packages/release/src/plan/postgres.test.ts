@@ -154,7 +154,7 @@ test('only shared_writers lets two builds write files, and PostgreSQL beside the
 test('shared_writers is refused where two builds could not share the files', () => {
   const shared = (state = {}, rest = {}) => bindingText({ shared_writers: true, ...state }, rest);
   const asked = recipeText([DATABASE, FILES]);
-  const workload = { ...PLAIN.binding.workload, user: 'web', alternate_user: 'web-2' };
+  const workload = { user: 'web', alternate_user: 'web-2' };
   assert.match(faults(shared({}, { workload }), asked), /needs one user for both versions/);
   assert.match(faults(shared({}, { replicas: 2 }), asked), /needs one replica on one machine/);
   assert.match(faults(shared({ overlap: false }), asked), /contradicts overlap = false/);

@@ -5,7 +5,7 @@ import { placesOfBinding, placesOfPlan } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Plan } from '../model/plan.ts';
-import { isServerKind, traitsOf } from '../model/traits.ts';
+import { canOverlap, isServerKind, SERVER_NAMES, serverStoreOf, traitsOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 
@@ -27,14 +27,14 @@ export function checkSharedWriters({ recipe }: RecipeDocument, { binding, docume
 function whyNotShared({ state: asked, health }: Recipe, { state, workload, source }: Binding): string | null {
   if (source.server) return 'would let two database servers write the same files: take it out';
   if (asked?.store.every(({ kind }) => isServerKind(kind))) {
-    return 'needs a SQLite or file store in the recipe: for PostgreSQL alone, write overlap = true instead';
+    return 'needs a SQLite or file store in the recipe: for a database server alone, write overlap = true instead';
   }
   if (health?.kind === 'idunn') return 'is for an unmodified program, and this one uses the SDK: take it out';
   if (workload.alternate_user !== undefined)
     return 'needs one user for both versions: take workload.alternate_user out';
-  if (state?.mysql !== undefined) return 'cannot let two versions use a MySQL store: take it out';
-  if (state?.postgres !== undefined && state.overlap === false)
-    return 'contradicts overlap = false: take one of them out';
+  const server = serverStoreOf(state)?.kind;
+  if (server && !canOverlap(server)) return `cannot let two versions use a ${SERVER_NAMES[server]} store: take it out`;
+  if (server && state?.overlap === false) return 'contradicts overlap = false: take one of them out';
   return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
 }
 
@@ -42,7 +42,9 @@ function whyNotShared({ state: asked, health }: Recipe, { state, workload, sourc
 export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
   const { state, rehearsal, rollout, transition, launch } = plan;
   if (state === null || state.stores.length === 0 || rehearsal === null) return null;
-  const isRuledOut = rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || state.mysql;
+  const server = serverStoreOf(state)?.kind;
+  const isRuledOut =
+    rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || (server && !canOverlap(server));
   const canShare =
     !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;
   return { sharedWriters: traitsOf(state).sharesFiles, canShare };

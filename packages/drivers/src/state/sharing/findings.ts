@@ -19,7 +19,7 @@ export interface InspectorOrders {
   readonly as?: RunsAs;
 }
 
-export interface FoundDatabase {
+export interface InspectedDatabase {
   /** Relative to the root. */
   readonly path: string;
   readonly mode: 'wal' | 'journal' | 'encrypted';
@@ -27,7 +27,7 @@ export interface FoundDatabase {
 }
 
 export type InspectorAnswer =
-  | { readonly kind: 'inspected'; readonly databases: readonly FoundDatabase[] }
+  | { readonly kind: 'inspected'; readonly databases: readonly InspectedDatabase[] }
   | { readonly kind: 'failed'; readonly because: string };
 
 export interface SharingFindings {
@@ -41,7 +41,7 @@ export interface SharingFindings {
 const inspect = (orders: InspectorOrders, context: CopyContext): Promise<InspectorAnswer> =>
   runProgram<InspectorAnswer>(INSPECTOR, orders, { ...context, answerLimit: ANSWER_LIMIT });
 
-const databasesOf = (found: InspectorAnswer): readonly FoundDatabase[] =>
+const databasesOf = (found: InspectorAnswer): readonly InspectedDatabase[] =>
   found.kind === 'failed' ? [] : found.databases;
 
 /** Outside WAL mode, one build's readers and the other's writers lock each other out. Doubt counts as no (I10). */
@@ -84,10 +84,10 @@ export async function watchSchemas(
   };
 }
 
-function compareDatabases(before: readonly FoundDatabase[], after: readonly FoundDatabase[]) {
+function compareDatabases(before: readonly InspectedDatabase[], after: readonly InspectedDatabase[]) {
   const paths = [...new Set([...before, ...after].map(({ path }) => path))];
   const compared = paths.map((path) => {
-    const catalogIn = (all: readonly FoundDatabase[]) => all.find((one) => one.path === path)?.catalog ?? NO_TABLES;
+    const catalogIn = (all: readonly InspectedDatabase[]) => all.find((one) => one.path === path)?.catalog ?? NO_TABLES;
     const { changes, breaks } = compareCatalogs(catalogIn(before), catalogIn(after));
     const named = (text: string): string => (paths.length === 1 ? text : `${text} in ${path}`);
     return { changes: changes.map(named), breaks: breaks.map(named) };

@@ -6,7 +6,7 @@ import { isEncrypted, isLogged, pinDirectory } from '@idunn/kernel/state-files';
 import { openAnySchema } from '../copy/copy-database.ts';
 import { sourceAt } from '../copy/copy-orders.ts';
 import { survey } from '../trial/survey.ts';
-import type { FoundDatabase, InspectorAnswer, InspectorOrders } from './findings.ts';
+import type { InspectedDatabase, InspectorAnswer, InspectorOrders } from './findings.ts';
 import { readSqliteCatalog } from './sqlite-catalog.ts';
 
 /** Lists the SQLite databases of a state in a separate process, for the same reason as the copier. */
@@ -24,7 +24,7 @@ function databasesIn({ kind, path }: InspectorOrders['stores'][number]): readonl
   return top === null ? [] : survey(top, {}).databases.map((name) => join(path, name));
 }
 
-function inspect(path: string): readonly FoundDatabase[] {
+function inspect(path: string): readonly InspectedDatabase[] {
   using directory = pinDirectory(root, dirname(path));
   const file = sourceAt(`${directory?.path}/${basename(path)}`, {});
   if (directory === null || !lstatSync(file.name, { throwIfNoEntry: false })?.size) return [];
