@@ -85,11 +85,23 @@ function writeManifests(directory, top) {
 
 const builtFile = (program) => join(ROOT, 'packages', `${program.replace('/', '/dist/')}.js`);
 
+/**
+ * V8 keeps the text of every file that it has loaded, and most of the daemon's is for features that a fleet may never
+ * use. Those get files of their own, which no upgrade takes away: a daemon runs from its fleet's copy of the package.
+ * The entry stays apart from what it imports. It awaits the start, so a chunk that imported it would wait for ever.
+ */
+const inChunks = (entry, place) => ({
+  dir: dirname(place),
+  chunkFileNames: '[name]-[hash].js',
+  codeSplitting: { groups: [{ name: 'daemon', tags: ['$initial'], test: (id) => id !== entry }] },
+});
+
 /** One after the other: all at once, they take over 2 GiB. Answers the modules that went into them. */
 async function bundlePrograms(directory, programs) {
   const modules = [];
   for (const file of programs.map(builtFile)) {
-    const output = { file: madePlace(directory, file), codeSplitting: false };
+    const place = madePlace(directory, file);
+    const output = file === builtFile('daemon/main') ? inChunks(file, place) : { file: place, codeSplitting: false };
     modules.push(...(await bundle(file, dirname(placeOf(file)), output)));
   }
   return modules;
@@ -152,13 +164,26 @@ const UNUSED = {
 };
 
 const BUILTIN = '\0builtin:';
+const ON_FIRST_USE = '\0on-first-use:';
+/** Modules of Node that are slow to load, and that many a run imports and never calls. */
+const SELDOM_USED = /^node:(?:child_process|crypto|dns|fs\/promises|https|readline|tls|zlib)\b/;
 /** What makes a bundle start sooner and take less memory. */
 const LEAN = {
   name: 'lean',
   // An import of a module of Node reads all its exports, and so loads what they load on demand: fetch for `node:http`.
-  resolveId: (id) => (isBuiltin(id) && !id.endsWith('module') ? `${BUILTIN}${id}` : null),
-  load: (id) =>
-    id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('${id.slice(BUILTIN.length)}');` : null,
+  resolveId(id, importer = '') {
+    if (!isBuiltin(id) || id.endsWith('module')) return null;
+    const canWait = SELDOM_USED.test(id) && (isOurs(importer) || importer.includes('/node_modules/commander/'));
+    return `${canWait ? ON_FIRST_USE : BUILTIN}${id}`;
+  },
+  load(id) {
+    const loaded = (prefix) => `process.getBuiltinModule('${id.slice(prefix.length)}')`;
+    if (id.startsWith(BUILTIN)) return `module.exports = ${loaded(BUILTIN)};`;
+    if (!id.startsWith(ON_FIRST_USE)) return null;
+    // A prototype, because the bundler copies a module's own names and keeps its prototype.
+    const get = `(_, name) => name === '__esModule' ? undefined : ${loaded(ON_FIRST_USE)}[name]`;
+    return `module.exports = Object.create(new Proxy({}, { get: ${get} }));`;
+  },
   // V8 keeps a program's source, in two bytes a character as soon as one is beyond Latin-1.
   generateBundle(_, chunks) {
     const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;

@@ -1,6 +1,16 @@
 import { closeSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { holdLock, type Outcome, ok, type Refusal, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import {
+  holdLock,
+  type Outcome,
+  ok,
+  type Refusal,
+  refusal,
+  refused,
+  returnSpareMemory,
+  systemClock,
+  systemTimers,
+} from '@idunn/kernel';
 import { realMachine } from '@idunn/workload/attending';
 import { Attendant } from './attendant.ts';
 import { listenForControl } from './control/server.ts';
@@ -104,3 +114,4 @@ process.on('uncaughtException', (error) => {
 });
 const outcome = await run();
 if (!outcome.ok) fail(outcome.refusal);
+returnSpareMemory();

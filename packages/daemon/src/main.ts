@@ -11,6 +11,7 @@ import {
   randomIds,
   refusal,
   refused,
+  returnSpareMemory,
   StoreFault,
   systemClock,
   systemTimers,
@@ -148,3 +149,4 @@ function groundRefusal(error: unknown): Outcome<never> {
 
 const served = await serve(resolve(values.fleet)).catch(groundRefusal);
 if (!served.ok) fail(served.refusal);
+returnSpareMemory();

@@ -122,6 +122,7 @@ export { listenPrivately, type PrivateServer, type SocketAudience } from './syst
 export { holdLock, type LockAttempt } from './system/process-lock.ts';
 export { replaceFile, syncToDisk, type Written } from './system/replace-file.ts';
 export { SMALL_HEAP } from './system/small-heap.ts';
+export { returnSpareMemory } from './system/spare-memory.ts';
 export { type DatabaseVerdict, verdictOn } from './system/sqlite-verdict.ts';
 export { systemTimers } from './system/timers.ts';
 export { flushDirectory, openToFlush, refuseLink, renameOver } from './system/windows-files.ts';

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { messageOf, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { messageOf, randomIds, returnSpareMemory, systemClock, systemTimers } from '@idunn/kernel';
 import { type ObserverProgram, startProgram } from './program.ts';
 
 /**
@@ -62,3 +62,5 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     );
   });
 }
+
+returnSpareMemory();

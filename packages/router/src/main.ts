@@ -1,7 +1,16 @@
 import { closeSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Outcome, ok, type Refusal, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import {
+  type Outcome,
+  ok,
+  type Refusal,
+  refusal,
+  refused,
+  returnSpareMemory,
+  systemClock,
+  systemTimers,
+} from '@idunn/kernel';
 import { accessDirectory } from './access/format.ts';
 import { type Ask, PROTOCOL } from './control/protocol.ts';
 import { listenForControl } from './control/server.ts';
@@ -174,3 +183,4 @@ process.on('uncaughtException', (error) => {
 });
 const outcome = await run(log);
 if (!outcome.ok) fail(log, outcome.refusal);
+returnSpareMemory();
