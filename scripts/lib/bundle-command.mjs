@@ -1,7 +1,9 @@
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { constants, copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 import { buildPage, PAGE } from './build-page.mjs';
 import { manifestOf, packageRoot, packagesOf } from './installed-packages.mjs';
@@ -36,10 +38,9 @@ const EVERYDAY = {
 export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
   writeManifests(directory, '@idunn/cli');
-  const command = { entryFileNames: 'idunn.js', chunkFileNames: '[name]-[hash].js', dir: directory, ...EVERYDAY };
   const modules = [
     await buildPage(join(directory, placeOf(PAGE))),
-    await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', command),
+    await bundleCli(directory),
     await bundlePrograms(
       directory,
       PROGRAMS.filter((program) => !AGENT_PROGRAMS.includes(program)),
@@ -54,6 +55,23 @@ export async function bundleAll(directory) {
   nameBuild(directory);
   return packagesIn(modules.flat());
 }
+
+/** `idunn.js` holds only the check of Node's version and the loader. Answers the modules that went into the chunks. */
+async function bundleCli(dir) {
+  const loader = { name: 'loader', resolveId: (id) => (id === '@idunn/cli' ? script('command-loader') : null) };
+  const entry = { file: join(dir, 'idunn.js'), codeSplitting: false };
+  await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', entry, [loader]);
+  const meta = { name: 'meta', transform: (code) => code.replaceAll('import.meta.', 'importMeta.') };
+  const names = { entryFileNames: 'command.js', chunkFileNames: '[name]-[hash].js' };
+  const chunks = { dir, format: 'cjs', strict: true, dynamicImportInCjs: false, ...names, ...EVERYDAY };
+  const modules = await bundle(builtFile('cli/index'), '.', chunks, [meta]);
+  const everyday = readdirSync(dir).find((name) => /^everyday-.*\.js$/.test(name));
+  const node = join(packageRoot(nodePackage(), ROOT), 'bin/node');
+  execFileSync(node, [script('compile-chunk'), join(dir, everyday)], { env: {} });
+  return modules;
+}
+
+const script = (name) => join(ROOT, `scripts/lib/${name}.mjs`);
 
 const packagesIn = (modules) => modules.flatMap((id) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? []);
 
@@ -130,7 +148,7 @@ function nameBuild(directory) {
 }
 
 /** A module of ours that looks beside itself goes on looking where it would lie. `place`: where the bundle does. */
-async function bundle(input, place, output) {
+async function bundle(input, place, output, plugins = []) {
   const transform = (code, id) => {
     if (!isOurs(id) || !code.includes('import.meta.url')) return null;
     const path = JSON.stringify(`./${relative(place, placeOf(id))}`);
@@ -141,10 +159,10 @@ async function bundle(input, place, output) {
     platform: 'node',
     // Our modules only declare, so one of which nothing is used is left out with the schemas that it would build.
     treeshake: { moduleSideEffects: (id) => id === input || !(isOurs(id) || id.includes('/@kubernetes/client-node/')) },
-    plugins: [{ name: 'places', transform }, UNUSED, LEAN],
+    plugins: [{ name: 'places', transform }, UNUSED, LEAN, CATALOGUE, ...plugins],
     logLevel: 'warn',
   });
-  const written = await build.write({ ...output, format: 'esm', minify: 'dce-only', comments: false });
+  const written = await build.write({ format: 'esm', ...output, minify: 'dce-only', comments: false });
   await build.close();
   // A word of its German messages.
   if (written.output.some(({ code = '' }) => code.includes('unit: "Zeichen"'))) {
@@ -161,6 +179,18 @@ const UNUSED = {
   resolveId: (id, importer) =>
     UNUSED_BY_FASTIFY.test(id) && importer?.includes('/node_modules/fastify/') ? '\0unused' : null,
   load: (id) => (id === '\0unused' ? 'module.exports = null;' : null),
+};
+
+/** Writes the catalogue of errors as one literal. Its thousand calls and spreads would delay each program's start. */
+const CATALOGUE = {
+  name: 'catalogue',
+  async transform(code, id) {
+    if (id !== builtFile('kernel/catalogue/index')) return null;
+    const { catalogue } = await import(pathToFileURL(id).href);
+    const whole = code.replace(/^const parts = \{[^}]*\};/m, () => `const parts = ${JSON.stringify(catalogue)};`);
+    // The bundler would keep this unused table, because a spread may have effects.
+    return whole.replace(/(?<=^export const catalogueByRoom = )\{[^;]*\}/m, '/* @__PURE__ */ (() => ($&))()');
+  },
 };
 
 const BUILTIN = '\0builtin:';

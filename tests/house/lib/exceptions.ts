@@ -80,6 +80,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${kernel}/system/platform.ts`, rule: 'environment', because: 'hands on where Windows and its tools are' },
   { path: `${kernel}/system/windows-files.ts`, rule: 'write', because: 'flushes and replaces files on Windows' },
   { path: `${release}/adapters/windows-tree.ts`, rule: 'write', because: 'notes executable bits on Windows' },
+  { path: `${kernel}/system/spare-memory.ts`, rule: 'timers', because: 'its timer must keep no process alive' },
   { path: `${kernel}/system/timers.ts`, rule: 'timers', because: 'is the event loop’s timers' },
   { path: `${kernel}/spawn/child.ts`, rule: 'timers', because: 'keeps the event loop running for a child' },
   { path: 'packages/attendant/src/rehearser.ts', rule: 'timers', because: 'waits while its program is down' },

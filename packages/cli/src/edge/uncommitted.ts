@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { isAbsolute } from 'node:path';
 import { promisify } from 'node:util';
 
-const run = promisify(execFile);
 /** A short timeout, because the result is only a warning. */
 const ANSWER_MS = 3_000;
 
@@ -21,6 +20,7 @@ export interface LocalOrigin {
  */
 export async function uncommitted({ origin, ref, owner }: LocalOrigin): Promise<readonly string[]> {
   if (!isAbsolute(origin)) return [];
+  const run = promisify(execFile);
   const emptied = ['core.fsmonitor'];
   const git = async (...words: string[]): Promise<readonly string[]> => {
     const options = ['--no-optional-locks', '-C', origin, ...emptied.flatMap((name) => ['-c', `${name}=`])];
