@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { whileAlive } from './while-alive.ts';
 
 const everyMs = 5;
@@ -33,4 +34,11 @@ test('an answer that takes long is waited for while the daemon says anything at 
     everyMs,
   });
   assert.equal(await waited, 'the plan');
+});
+
+test('a quick answer is followed by no check', async () => {
+  let beats = 0;
+  await whileAlive({ beat: async () => (beats += 1), work: async () => 'the status', silent: () => 'silent' });
+  await setImmediate();
+  assert.equal(beats, 0);
 });

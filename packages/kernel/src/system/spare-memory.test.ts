@@ -31,7 +31,7 @@ test('a program releases memory once its work is over, and only once', () => {
 
 test('a little growth causes no release, until it has added up', () => {
   const after = program();
-  assert.deepEqual([after(5, 0), after(5, 4), after(5, 4), after(5, 4)], [true, false, false, true]);
+  assert.deepEqual([after(5, 0), after(5, 1.5), after(5, 1.5), after(5, 1.5)], [true, false, false, true]);
 });
 
 test('growth counts from the least that the program has held', () => {

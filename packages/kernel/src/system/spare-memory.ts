@@ -4,7 +4,7 @@ const LOOK_EVERY_MS = 4_000;
 /** A program rests while it takes less than this share of a core. Only then may it pause to collect. */
 const RESTING_SHARE = 0.03;
 /** What must have been added since the last release. With less, the garbage of an idle program would cause one. */
-const GROWTH = { bytes: 4 * 1024 * 1024, share: 0.1 } as const;
+const GROWTH = { bytes: 3 * 1024 * 1024, share: 0.04 } as const;
 
 /** What a program has taken so far. */
 export interface Taken {
@@ -36,7 +36,7 @@ export function returnSpareMemory(): void {
     return { cpuMs: (user + system) / 1_000, residentBytes: process.memoryUsage.rss() };
   };
   const look = releasingAtRest(read, () => {
-    (collect ??= collector())({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+    (collect ??= collector())?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
     (trim ??= trimmer())(0n);
   });
   setInterval(look, LOOK_EVERY_MS).unref();
@@ -45,13 +45,16 @@ export function returnSpareMemory(): void {
 let collect: NodeJS.GCFunction | undefined;
 let trim: ((padBytes: bigint) => void) | undefined;
 
-/** The flag is taken back, because with other flags than its own Node compiles each of its modules anew. */
-function collector(): NodeJS.GCFunction {
+/**
+ * The flag is taken back, because with other flags than its own Node compiles each of its modules anew. Threads share
+ * the flags, so there is no answer if another has just taken it back.
+ */
+function collector(): NodeJS.GCFunction | undefined {
   const v8 = process.getBuiltinModule('node:v8');
   v8.setFlagsFromString('--expose-gc');
   const gc = process.getBuiltinModule('node:vm').runInNewContext('globalThis.gc') as NodeJS.GCFunction | undefined;
   v8.setFlagsFromString('--no-expose-gc');
-  return gc ?? (() => undefined);
+  return gc;
 }
 
 /** Only glibc has the call. */

@@ -1,4 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
+import { returnSpareMemory } from '../../system/spare-memory.ts';
 import { MAX_GROUP } from '../limits.ts';
 import { StoreFault } from '../port.ts';
 import { type Database, database } from './database.ts';
@@ -18,6 +19,7 @@ try {
     if (turn.some((request) => request.name === 'close')) port.close();
   });
   say({ kind: 'opened' });
+  returnSpareMemory();
 } catch (error) {
   say({ kind: 'not-opened', fault: faultOf(openFault(error)) });
 }
