@@ -31,9 +31,8 @@ const EVERYDAY = {
 };
 
 /**
- * Bundles the page, the command as `idunn.js`, and each program as one file at the path by which it is started: one
- * file loads in a third of the time that its hundreds of modules take. Answers the directories of the packages that
- * went into them.
+ * Bundles the page, the command as `idunn.js`, and each program at the path by which it is started: a bundle loads in
+ * a third of the time that its hundreds of modules take. Answers the directories of the packages that went into them.
  */
 export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
@@ -60,11 +59,10 @@ export async function bundleAll(directory) {
 async function bundleCli(dir) {
   const loader = { name: 'loader', resolveId: (id) => (id === '@idunn/cli' ? script('command-loader') : null) };
   const entry = { file: join(dir, 'idunn.js'), codeSplitting: false };
-  await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', entry, [loader]);
-  const meta = { name: 'meta', transform: (code) => code.replaceAll('import.meta.', 'importMeta.') };
+  await bundle(join(ROOT, 'packages/cli/bin/idunn.mjs'), '.', entry, { plugins: [loader] });
   const names = { entryFileNames: 'command.js', chunkFileNames: '[name]-[hash].js' };
   const chunks = { dir, format: 'cjs', strict: true, dynamicImportInCjs: false, ...names, ...EVERYDAY };
-  const modules = await bundle(builtFile('cli/index'), '.', chunks, [meta]);
+  const modules = await bundle(builtFile('cli/index'), '.', chunks, { define: { 'import.meta': 'importMeta' } });
   const everyday = readdirSync(dir).find((name) => /^everyday-.*\.js$/.test(name));
   const node = join(packageRoot(nodePackage(), ROOT), 'bin/node');
   execFileSync(node, [script('compile-chunk'), join(dir, everyday)], { env: {} });
@@ -148,7 +146,7 @@ function nameBuild(directory) {
 }
 
 /** A module of ours that looks beside itself goes on looking where it would lie. `place`: where the bundle does. */
-async function bundle(input, place, output, plugins = []) {
+async function bundle(input, place, output, { plugins = [], define = {} } = {}) {
   const transform = (code, id) => {
     if (!isOurs(id) || !code.includes('import.meta.url')) return null;
     const path = JSON.stringify(`./${relative(place, placeOf(id))}`);
@@ -157,6 +155,7 @@ async function bundle(input, place, output, plugins = []) {
   const build = await rolldown({
     input,
     platform: 'node',
+    transform: { define },
     // Our modules only declare, so one of which nothing is used is left out with the schemas that it would build.
     treeshake: { moduleSideEffects: (id) => id === input || !(isOurs(id) || id.includes('/@kubernetes/client-node/')) },
     plugins: [{ name: 'places', transform }, UNUSED, LEAN, CATALOGUE, ...plugins],

@@ -61,7 +61,7 @@ function collector(): NodeJS.GCFunction | undefined {
 function trimmer(): (padBytes: bigint) => void {
   try {
     const calls = openLibc({ malloc_trim: { arguments: ['uint64'], return: 'int32' } });
-    return (calls as { malloc_trim(padBytes: bigint): void } | null)?.malloc_trim ?? (() => undefined);
+    return (calls as { malloc_trim: (padBytes: bigint) => void } | null)?.malloc_trim ?? (() => undefined);
   } catch {
     return () => undefined;
   }
