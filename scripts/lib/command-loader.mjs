@@ -7,8 +7,11 @@ import { Script } from 'node:vm';
 /** V8 refuses code of another version or with other flags. It does not promise that for another kind of machine. */
 export const compiledFile = (file) => `${file}.${process.platform}-${process.arch}`;
 
+const GIVEN = 'module, exports, require, __filename, __dirname, importMeta';
+
+/** A bundle is ASCII. */
 export const scriptOf = (filename, source, cachedData) =>
-  new Script(`(function (module, exports, require, importMeta) {${source.latin1Slice()}\n})`, { filename, cachedData });
+  new Script(`(function (${GIVEN}) {${source.toString('latin1')}\n})`, { filename, cachedData });
 
 /** The file begins with the source that was compiled, because V8 compares only the length. */
 function compiledCode(file, source) {
@@ -30,7 +33,8 @@ function load(name) {
     const [file, module] = [join(import.meta.dirname, name), { exports: {} }];
     const source = readFileSync(file);
     modules.set(name, module);
-    scriptOf(file, source, compiledCode(file, source)).runInThisContext()(module, module.exports, load, import.meta);
+    const run = scriptOf(file, source, compiledCode(file, source)).runInThisContext();
+    run(module, module.exports, load, file, import.meta.dirname, import.meta);
   }
   return modules.get(name).exports;
 }
