@@ -38,15 +38,17 @@ async function serve() {
   if (database.prepare('SELECT 1 FROM oldest WHERE version > ?').get(version)) throw new Error('the data is too new');
   mkdirSync(`${DATA}/uploads`, { recursive: true });
   await pause(startMs);
-  const server = createServer(async (request, response) => {
+  let ticks;
+  async function answer(request, response) {
     if (request.method === 'GET') return response.end(JSON.stringify({ version }));
     const { id } = JSON.parse(await text(request));
     if (id.endsWith('00')) writeFileSync(`${DATA}/uploads/${id}`, id);
     note('request', id);
     // From its first request on, a process that is left running gives itself away.
-    server.ticks ??= setInterval(() => note('tick'), 20);
+    ticks ??= setInterval(() => note('tick'), 20);
     return response.end(JSON.stringify({ id }));
-  }).listen(Number(PORT), '127.0.0.1');
+  }
+  const server = createServer((request, response) => void answer(request, response)).listen(Number(PORT), '127.0.0.1');
   process.once('SIGTERM', () => server.close(() => process.exit(0)));
 }
 

@@ -85,7 +85,11 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
       });
     },
   };
-  const ofFiles: MigrationPort = { ...port, rehearse: own.rehearse, backUp: own.backUp };
+  const ofFiles: MigrationPort = {
+    ...own,
+    run: (grant, signal) => port.run(grant, signal),
+    revoke: (grant) => port.revoke(grant),
+  };
   const portFor = ({ plan: { state } }: StateChange): MigrationPort =>
     state?.postgres ? own : state?.sharedWriters ? ofFiles : port;
   return {

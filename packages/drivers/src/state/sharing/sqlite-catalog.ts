@@ -24,7 +24,7 @@ export function readSqliteCatalog(database: DatabaseSync): SqliteCatalog {
   const objects = query('SELECT type, lower(name) AS name, sql FROM sqlite_schema WHERE name NOT GLOB ?', 'sqlite_*');
   const isTable = ({ type }: Row): boolean => type === 'table' || type === 'view';
   const other = ({ type, name, sql }: Row) => ({
-    name: `${type} ${name}`,
+    name: `${String(type)} ${String(name)}`,
     digest: digestBytes(tokensOf(sql).join(' ')),
   });
   return {
@@ -90,7 +90,7 @@ function foreignKeysOf(query: Query, table: unknown): string[][] {
   return [...Map.groupBy(parts, ({ id }) => id).values()].map((key) => [
     'foreign key',
     ...key.map(({ own }) => String(own)),
-    `to ${key[0]?.['parent']}`,
+    `to ${String(key[0]?.['parent'])}`,
   ]);
 }
 
