@@ -82,9 +82,9 @@ export async function prepareSearch(stage: Stage): Promise<Search> {
   };
   const { targets } = JSON.parse(await idunn(fleet, 'status', '--json')) as Status;
   for (const { target, admitted, route } of targets) {
-    const backend = route?.members[0]?.backend ?? '';
-    if (backend.startsWith('unix:')) goals.sockets[`socket of ${target}`] = backend.slice('unix:'.length);
-    else goals.ports[`port of ${target}`] = Number(backend.split(':').at(-1));
+    const backend = route?.members[0]?.backend;
+    if (backend?.startsWith('unix:')) goals.sockets[`socket of ${target}`] = backend.slice('unix:'.length);
+    else if (backend) goals.ports[`port of ${target}`] = Number(backend.split(':').at(-1));
     goals.files[`process of ${target}`] = `/proc/${admitted?.processes[0]?.pid}/environ`;
   }
   const env: Record<string, string> = {};

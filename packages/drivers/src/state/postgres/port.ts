@@ -9,8 +9,8 @@ export type { Session };
 export interface PostgresServers extends DatabaseLogins {
   /** Idunn's own URL. With `database`, it names that database instead of the one that has the lease table. */
   adminUrl(state: StateContract, database?: string): Promise<Outcome<string>>;
-  /** Refuses a server that is unfit for the state. If the database exists, a trial role also logs in. */
-  check(state: StateContract): Promise<Outcome<'fit'>>;
+  /** Refuses a server that is unfit for the state. If the database exists, a trial role logs in by default. */
+  check(state: StateContract, options?: { readonly triesLogin: boolean }): Promise<Outcome<'fit'>>;
   /** The size of the state's database; `null` if there is none. */
   bytes(state: StateContract): Promise<Outcome<number | null>>;
   /** Creates Idunn's tables, the owner and the row where they are missing, but no database. */

@@ -24,11 +24,11 @@ export const createServers = (access: ServerAccess): PostgresServers => ({
     }),
   adminUrl: (state, dbname) =>
     access.use(state, async ({ admin }) => ok(formatUrl({ ...admin, ...(dbname && { dbname }) }))),
-  async check(state) {
+  async check(state, { triesLogin } = { triesLogin: true }) {
     await access.refreshUrl(state);
     return access.inTurn(state, async (db) => {
       const fit = await checkServer(db);
-      return fit.ok && (await readRow(db))?.database === 'present' ? tryLogin(db) : fit;
+      return fit.ok && triesLogin && (await readRow(db))?.database === 'present' ? tryLogin(db) : fit;
     });
   },
   bytes: (state) =>

@@ -22,7 +22,8 @@ export async function withLoadedDump<T>(
   signal: AbortSignal,
   work: (loaded: LoadedDump) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  const source = await orRefusal(() => sourceOf(deps, state));
+  // No program logs in to the live server for this, and a trial's role may stay there until the next fence.
+  const source = await orRefusal(() => sourceOf(deps, state, { triesLogin: false }));
   if (!source.ok) return source;
   const [neededBytes, freeBytes] = [file ? (await stat(file)).size * DISK_FACTOR : 0, await deps.temporary.freeBytes()];
   if (neededBytes > freeBytes) {

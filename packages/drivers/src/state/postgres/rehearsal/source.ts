@@ -36,8 +36,9 @@ export interface SourceDatabase extends ServerSurvey, DatabaseContents {
 export async function sourceOf(
   { servers, path }: DatabaseDeps,
   state: StateContract,
+  options?: { readonly triesLogin: boolean },
 ): Promise<Outcome<SourceDatabase>> {
-  const fit = await servers.check(state);
+  const fit = await servers.check(state, options);
   if (!fit.ok) return fit;
   const database = databaseOf(state);
   const admin = await servers.adminUrl(state);

@@ -47,6 +47,7 @@ export function refusalTests(server: TestPostgres): void {
     await sql(server.url, `ALTER DATABASE "${state.stateId}" CONNECTION LIMIT 0`);
     must(await lease.prepare(state));
     assert.match(said(await postgres.check(state)), /^postgres-login-unfit.*too many connections/);
+    must(await postgres.check(state, { triesLogin: false }));
     await sql(server.url, `ALTER ROLE "${state.stateId}" LOGIN`);
     assert.match(said(await postgres.check(state)), /^postgres-unfit.*NOLOGIN/);
   });
