@@ -164,7 +164,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     changeDomains: call('changeDomains'),
     setPassword: call('setPassword'),
     /** With the `version` of an earlier answer, waits up to 20 seconds for a change. */
-    previews: (target: string, after?: string) => ask('listPreviews', { of: target, query: { after } }),
+    previews: (target: string, after?: string, signal?: AbortSignal) =>
+      ask('listPreviews', { of: target, query: { after }, signal }),
     /** Resolves once the request is recorded. `previews` shows its result. */
     changePreview: call('changePreview'),
     variables: call('listVariables'),

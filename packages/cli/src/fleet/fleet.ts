@@ -110,6 +110,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   }
   const names = targets.map(({ target }) => target).join(', ');
   const details = [`Targets: ${names || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
+  if (status.targets.some(({ previewOf }) => previewOf)) details.unshift('Previews are deleted with their data.');
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
   const previews = await (await import('../previews/preview.ts')).removePreviews(context, status);

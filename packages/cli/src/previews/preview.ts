@@ -4,7 +4,7 @@ import type { Answer, ChangePreviewRequest, PreviewList, Status } from '@idunn/c
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
-import { type FollowOptions, followTransaction, GIVE_UP_MS } from '../follow/follow.ts';
+import { type FollowOptions, followTransaction, GIVE_UP_MS, sentenceOf } from '../follow/follow.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
 import { inFleet } from '../secrets/secret.ts';
 import { renderPreview, renderPreviews } from './render.ts';
@@ -35,7 +35,14 @@ export const changePreview = (
     });
     if (!changed.ok) return refuse(environment, json, changed.refusal);
     const name = changed.value.preview;
-    const listed = options.detach ? await client.previews(service) : await follow(context, service, name, options);
+    const stop = new AbortController();
+    const forget = environment.onInterrupt(() => stop.abort());
+    const followed = options.detach ? client.previews(service) : follow(context, service, name, options, stop.signal);
+    const listed = await followed.finally(forget);
+    if (stop.signal.aborted) {
+      printLines(environment.err, [`${sentenceOf('interrupted')} Look again: idunn preview list --service ${service}`]);
+      return EXIT.going;
+    }
     if (!listed.ok) return refuse(environment, json, listed.refusal);
     const preview = listed.value.previews.find(({ target }) => target === name);
     if (json) printJson(environment, { ...listed.value, previews: preview ? [preview] : [] });
@@ -57,12 +64,13 @@ export async function removePreviews(context: Context, { targets }: Status): Pro
 }
 
 /** Prints each step, and each deployment as `idunn up` does, until the preview has settled or the user interrupts. */
-async function follow(context: Context, service: string, name: string, options: FollowOptions) {
+async function follow(context: Context, service: string, name: string, options: FollowOptions, signal?: AbortSignal) {
   const { client, environment, json, style } = context;
   const shown = new Set<string>();
   let [after, heardMs]: [string | undefined, number] = [undefined, environment.nowMs()];
   for (;;) {
-    const listed: Answer<PreviewList> = await client.previews(service, after);
+    const listed: Answer<PreviewList> = await client.previews(service, after, signal);
+    if (signal?.aborted) return listed;
     // The daemon may be restarting, and the next one goes on.
     if (!listed.ok && listed.refusal.code.startsWith('daemon-') && environment.nowMs() - heardMs < GIVE_UP_MS) {
       await new Promise<void>((resolve) => environment.after(RETRY_MS, resolve));

@@ -8,7 +8,7 @@ function linesOf(preview: Preview, style: Style): string[] {
   const serves = liveCommit === null || liveCommit === commit ? '' : `; ${liveCommit.slice(0, 7)} still serves`;
   const details = [
     step,
-    failure && `${failure.reason} ${failure.remedy}`,
+    ...(failure ? [...failure.reason.split('\n'), failure.remedy] : []),
     liveCommit && describePreviewData(preview),
     migration && describeMigration(migration),
     state !== 'removing' && `Without a push, it is removed on ${expiresAt.slice(0, 10)}.`,

@@ -112,6 +112,9 @@ async function removeOne(
   const isTaken = code === EXIT.done || code === EXIT.going;
   if (!json && isTaken)
     printLines(environment.out, renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)));
+  const status = json || !isTaken ? null : await client.status();
+  if (status?.ok && status.value.targets.some(({ previewOf }) => previewOf === target))
+    printLines(environment.out, [`Its previews stay too: idunn preview list --service ${target}`]);
   return code;
 }
 

@@ -1,10 +1,12 @@
 // Where a preview serves, and why it may not serve there.
 import { urlOf } from '@idunn/authority';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Binding, Fleet, ListenAddress, PreviewSettings } from '@idunn/release';
+import { type Binding, type Fleet, type ListenAddress, type PreviewSettings } from '@idunn/release';
 import { getDomain } from 'tldts';
 import type { FollowedRecord } from './record.ts';
 
+/** Above the ports that `idunn init` chooses. */
+const LOCAL_PORT = 8_800;
 export const WEEK_MS = 7 * 86_400_000;
 /**
  * In a week, Let's Encrypt issues 50 certificates for one registered domain, and 5 for one name. The rest is left for
@@ -20,9 +22,9 @@ export interface PreviewAddress {
 
 /** Previews share the port of the service's HTTPS route. Browsers trust `.localhost` without a certificate. */
 export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): PreviewAddress {
-  const own = route?.driver === 'router' ? route : undefined;
+  const own = route?.driver === 'router' && route.names.length > 0 ? route : undefined;
   if (certificate === undefined && /(?:^|\.)localhost$/.test(domain))
-    return { listen: listen ?? (own && !own.tls ? own.listen : { host: '127.0.0.1', port: 8_000 }) };
+    return { listen: listen ?? (own && !own.tls ? own.listen : { host: '127.0.0.1', port: LOCAL_PORT }) };
   const tls = certificate !== undefined && key !== undefined ? { certificate, key } : ({ acme: true } as const);
   if (own?.tls && (listen === undefined || listen.port === own.listen.port))
     return { listen: own.listen, redirect: own.redirect, tls };
@@ -32,6 +34,19 @@ export function addressOf({ route }: Binding, { domain, listen, certificate, key
 
 export const previewUrl = (app: Binding, { listen, tls }: PreviewAddress, host: string): string =>
   urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes: app.route?.prefixes } as never);
+
+/** A route without names answers for every name, and so for a preview that is not live yet, or no longer. */
+export function whyCaughtByOther({ bindings }: Pick<Fleet, 'bindings'>, { listen }: PreviewAddress): Refusal | null {
+  const other = [...bindings.values()].find(
+    ({ binding: { node, route } }) =>
+      node === 'local' && route?.listen.port === listen.port && route.names.length === 0,
+  );
+  if (other === undefined) return null;
+  const { target } = other.binding;
+  const reason = `${target} answers for every name on port ${listen.port}, so a preview's visitors could reach it.`;
+  const remedy = `Give ${target} a domain, or name another port in [previews], such as listen = { port = 8443 }.`;
+  return refusal('preview-name-taken', reason, { remedy });
+}
 
 /** The registrable domain. A page can read and set cookies for all of it, and browsers treat it as one site. */
 const siteOf = (name: string): string => getDomain(name.replace(/^\*\./, 'x.'), { allowPrivateDomains: true }) ?? name;

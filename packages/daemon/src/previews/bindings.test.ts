@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { serverBinding } from '@idunn/init';
 import { type BindingDocument, type PreviewSettings, parseBinding } from '@idunn/release';
-import { addressOf, WEEK_MS, whyNoCertificate, whySameSite } from './address.ts';
+import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';
 import { previewBindings } from './bindings.ts';
 import { servicesOf } from './members.ts';
 
@@ -204,4 +204,13 @@ test('previews stay below the weekly limits of Let’s Encrypt, and of no other 
     whyNoCertificate({}, 'x.a.co.uk', [], 1),
   ].map((why) => why?.code ?? null);
   assert.deepEqual(codes, [null, 'preview-limit', null, null, 'preview-limit', null, 'acme-not-configured']);
+});
+
+test('previews share no port with a route that answers for every name', () => {
+  const open = other('open', `endpoint = {}\nroute = { listen = { port = 8100 } }`);
+  const fleet = { bindings: new Map([...bindings, ['open', open]]) };
+  const why = (app: BindingDocument, more: object) =>
+    whyCaughtByOther(fleet, addressOf(app.binding, { ...settings, ...more }))?.code ?? null;
+  assert.deepEqual([why(SHOP, {}), why(open, { domain: 'a.localhost' })], [null, null]);
+  assert.equal(why(open, { listen: { host: '127.0.0.1', port: 8_100 } }), 'preview-name-taken');
 });

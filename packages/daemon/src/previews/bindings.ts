@@ -48,7 +48,7 @@ const SAME = 'schema tools capabilities network interpreter operator_slot deadli
 const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
   outside_links colliding_names`;
 const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
-const OF_STATE = 'own_database overlap transition irreversible_cut require_undo backup_in_parts';
+const OF_STATE = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
 const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits';
 
 const pick = (table: unknown, keys: string): Table =>

@@ -4,7 +4,7 @@ import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { recordGrant } from '../new-service/add.ts';
-import { addressOf, WEEK_MS, whyNoCertificate, whySameSite } from './address.ts';
+import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';
 import { follow, markOf } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
 import type { PreviewedService } from './grant.ts';
@@ -90,12 +90,13 @@ async function want(
   if (known !== undefined && (known.ref !== ref || known.service !== service))
     return refused(refusal('preview-name-taken', `${titleOf(known.ref)} has the name that ${titleOf(ref)} would get.`));
   const isNew = known === undefined || known.wish.isRemoved;
-  const isOrdered =
-    (isNew || known.host !== host) && 'acme' in (addressOf(production.app.binding, production.settings).tls ?? {});
+  const address = addressOf(production.app.binding, production.settings);
+  const isOrdered = (isNew || known.host !== host) && 'acme' in (address.tls ?? {});
   const orders = state.followed.all().flatMap((one) => one.orders);
   const why =
     (isNew ? whyFull(state, production) : null) ??
     whySameSite(context.fleet.last.fleet, production.settings) ??
+    whyCaughtByOther(context.fleet.last.fleet, address) ??
     (isOrdered ? whyNoCertificate(context.fleet.last.fleet, host, orders, atMs) : null) ??
     (await state.drivers.hosts.local.whyNotIsolated());
   if (why !== null) return refused(why);

@@ -6,8 +6,11 @@ import type { PreviewDeps } from './deps.ts';
 import { effectsOf } from './effects.ts';
 import type { PreviewedService } from './grant.ts';
 import { type Effects, type PreviewJournal, takeStep } from './lifecycle.ts';
+import { titleOf } from './names.ts';
 import type { PreviewRecord, PreviewWish } from './record.ts';
 import type { RecordCache } from './record-cache.ts';
+
+const WAITING = 'Waiting for';
 
 interface Running {
   abort: AbortController;
@@ -37,7 +40,12 @@ export class PreviewRunner {
   }
 
   stepOf(name: string): string | null {
-    return this.#running.get(name)?.step ?? null;
+    const step = this.#running.get(name)?.step ?? null;
+    if (step !== WAITING) return step;
+    const service = this.#records.get(name)?.service;
+    const isAtWork = (one: PreviewRecord): boolean => (this.#running.get(one.name)?.step ?? WAITING) !== WAITING;
+    const other = this.#records.all().find((one) => one.service === service && isAtWork(one));
+    return `${WAITING} ${other ? `the preview of ${titleOf(other.ref)}` : 'another preview'}, because they take turns`;
   }
 
   /** Takes the preview's steps until none is left. A step that has become useless is cancelled. */
@@ -64,7 +72,7 @@ export class PreviewRunner {
         const step = nextStep(record);
         if (step === null) return;
         const begun = { step, wish: record.wish };
-        Object.assign(running, { abort: new AbortController(), begun, step: 'Waiting for another preview' });
+        Object.assign(running, { abort: new AbortController(), begun, step: WAITING });
         this.#changed();
         const taken = await this.#inTurn(name, step, running);
         if (taken?.ok === false) return;

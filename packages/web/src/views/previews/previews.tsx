@@ -85,7 +85,7 @@ function Card({ preview, onChange }: { preview: Preview; onChange: (action: keyo
     Now: step,
     Data: liveCommit && describePreviewData(preview),
     Migration: migration && describeMigration(migration),
-    Variables: notes.join(' '),
+    Variables: notes.join(' ') || null,
     'Without a push, removed on': expiresAt.slice(0, 10),
   };
   return (
