@@ -30,7 +30,7 @@ export interface PreviewOrder {
   /** The keys of `[route]` that say where and for whom the app serves. */
   readonly route: Table;
   /** The value that stands in for a password of production. */
-  standIn(password: string): string;
+  readonly standIn: (password: string) => string;
 }
 
 export interface GeneratedBinding {
@@ -108,7 +108,9 @@ function copyOf(order: PreviewOrder, member: PreviewMember, { binding, document 
     preview_of: app.target,
     part_of: binding === app ? undefined : order.members[0]?.target,
     tenant: app.tenant,
-    ...{ source: { ...source, ...(isOwn && order.source) }, registry, runner },
+    source: { ...source, ...(isOwn && order.source) },
+    registry,
+    runner,
     retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
     route: binding.route && {
       ...pick(written['route'], OF_ROUTE),

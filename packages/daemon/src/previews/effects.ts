@@ -21,7 +21,7 @@ export interface StepContext {
   readonly journal: PreviewJournal;
   /** Aborts when a later request makes the step useless. */
   readonly signal: AbortSignal;
-  progress(text: string): void;
+  readonly progress: (text: string) => void;
   production(): Promise<Outcome<PreviewedService>>;
   usedPorts(): readonly number[];
 }
@@ -62,7 +62,8 @@ async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promi
 
 /** The copy starts on production's commit, so that the branch's migration runs as it later will in production. */
 async function fill(work: StepContext, record: PreviewRecord, production: PreviewedService) {
-  const [{ deps, signal, progress }, { settings, app }] = [work, production];
+  const { deps, signal, progress } = work;
+  const { settings, app } = production;
   if (settings.data !== 'copy' || app.binding.state === undefined) return ok(null);
   const generated = await grant(deps, record, production, {});
   if (!generated.ok) return generated;

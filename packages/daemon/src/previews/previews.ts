@@ -43,7 +43,7 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     });
     void looked
       .catch((err: unknown) => isStopped || log.error({ part: 'previews', err }, service))
-      .then(() => {
+      .finally(() => {
         const binding = fleet.last.fleet.bindings.get(service)?.binding;
         timers.get(service)?.();
         if (isStopped || (binding && !binding.previews && previewsOf(state, service).length === 0)) return;
@@ -104,7 +104,11 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
     commit: wish.commit,
     liveCommit,
     expiresAt: new Date(wish.atMs + (app?.previews?.max_age ?? wish.maxAgeMs)).toISOString(),
-    ...{ data, migration, notes, step, deployment },
+    data,
+    migration,
+    notes,
+    step,
+    deployment,
     failure: isStuck ? failure : null,
   };
 }

@@ -5,7 +5,7 @@ import type { PreviewDeps } from './deps.ts';
 import { PREVIEW_KIND } from './record.ts';
 
 export interface PreviewSlot {
-  previews(): Promise<Previews>;
+  readonly previews: () => Promise<Previews>;
   start(): Promise<void>;
   stop(): Promise<void>;
 }

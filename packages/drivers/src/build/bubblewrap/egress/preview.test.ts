@@ -73,7 +73,7 @@ async function serve(t: TestContext) {
 async function open(t: TestContext, port: number, environment: Record<string, string>, resolver: Resolver) {
   const directory = await mkdtempDisposable('/tmp/idunn-egress-');
   const egress = await openEgress(directory.path, profile(port), () => {}, environment, resolver);
-  t.after(() => egress.close().then(directory.remove));
+  t.after(() => egress.close().then(() => directory.remove()));
   const send = (method: string, path: string) => request({ socketPath: egress.socket, method, path, agent: false });
   return {
     get: async (url: string): Promise<number | undefined> => {
