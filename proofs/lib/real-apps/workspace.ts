@@ -37,10 +37,14 @@ export function workspaceAt(directory: string): Workspace {
 
 /**
  * A Git bundle with the app's two versions: the branch `main`, and `upgrade` one commit later. Generators take minutes,
- * so the bundle is kept until the app's file changes.
+ * so the bundle is kept until the app's `file` changes.
  */
-export async function bundleOf(name: string, app: RealApp): Promise<string> {
-  const source = await readFile(join(import.meta.dirname, 'apps', `${name}.ts`));
+export async function bundleOf(
+  name: string,
+  app: Pick<RealApp, 'generate' | 'upgrade'>,
+  file = join(import.meta.dirname, 'apps', `${name}.ts`),
+): Promise<string> {
+  const source = await readFile(file);
   const bundle = join(CACHE, `${name}-${createHash('sha256').update(source).digest('hex').slice(0, 16)}.bundle`);
   if (existsSync(bundle)) return bundle;
   const parent = await mkdtemp(join(tmpdir(), 'real-app-'));
