@@ -113,13 +113,17 @@ async function look(): Promise<void> {
   const longestMs = Math.min(orders.intervalMs, LONGEST_PAUSE_MS);
   const { probe, endpoint, socket, probeTimeoutMs: timeoutMs, successes } = orders;
   let health = healthOf('unproven');
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(LIMITS.quickMs.growth * pauseMs, longestMs)) {
+  for (;;) {
     const before = newest.said;
     newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
     if (over) return;
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return orders.replay ? replay(orders.replay) : accompany();
     if (!newest.good && newest.said !== before) writeResult(`${orders.result}.so-far`, false, newest, {});
+    // A refused connection costs the program nothing, so it is tried more often than a request or a command.
+    const isSilent = probe.kind !== 'command' && !newest.good && newest.status === null;
+    const share = isSilent ? LIMITS.afterGrant.shareOfStart : LIMITS.quickMs.growth - 1;
+    const pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, share * (machine.monotonicMs() - startedMs)), longestMs);
     // Where only running is asked for, nothing but time tells.
     await pause(probe.kind === 'process' ? orders.intervalMs : pauseMs);
   }
