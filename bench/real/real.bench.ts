@@ -84,8 +84,9 @@ async function play(app: App, one: Contestant, { quick, note }: Run): Promise<Om
     return seen;
   };
   const line: Visit[] = [];
+  const mostLines = quick ? 1 : MOST_LINES;
   do line.push(await change(false));
-  while (!quick && line.length < MOST_LINES && line.reduce((sum, { liveMs }) => sum + liveMs, 0) < ENOUGH_MS);
+  while (line.length < mostLines && line.reduce((sum, { liveMs }) => sum + liveMs, 0) < ENOUGH_MS);
   const dependency = [await change(true)];
   const startsMs: number[] = [];
   while (one.stop !== undefined && startsMs.length < line.length) {

@@ -18,18 +18,18 @@ export interface Visit {
 export async function visit(url: string, version: number, command: () => unknown): Promise<Visit> {
   const begunMs = performance.now();
   let endedMs: number | null = null;
-  let hasFailed = false;
+  const broken = new AbortController();
   const running = (async () => command())().then(
     () => void (endedMs = performance.now()),
     (error: unknown) => {
-      hasFailed = true;
+      broken.abort();
       throw error;
     },
   );
   const visiting = async (): Promise<Visit> => {
     let [liveMs, longestWaitMs, failed] = [Number.NaN, 0, 0];
     let waitsSinceMs: number | null = null;
-    while (!hasFailed) {
+    while (!broken.signal.aborted) {
       waitsSinceMs ??= performance.now();
       const answer = await ask(url, '/version').catch(() => null);
       const nowMs = performance.now();

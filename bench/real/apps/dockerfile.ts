@@ -3,7 +3,9 @@ import type { App } from '../app.ts';
 import { addVersion, app as django } from './django.ts';
 
 export const app: App = {
-  ...image,
+  origin: image.origin,
+  needs: image.needs,
+  ...(image.images && { images: image.images }),
   versionFile: django.versionFile,
   async generate(workspace) {
     await image.generate(workspace);
