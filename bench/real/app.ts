@@ -25,6 +25,8 @@ export interface Contestant {
   readonly url: string;
   /** The developer's repository, from which it deploys. */
   readonly repository: string;
+  /** The old process may load the new files before its restart. Such an answer does not make the version live. */
+  readonly changesInPlace?: true;
   deploy(hasNewDependency: boolean): Promise<unknown>;
   /** Stops the app, and returns the command that starts it again. */
   stop?(): Promise<() => unknown>;

@@ -60,7 +60,7 @@ export async function enterByHand(scope: Scope, bundle: string, hand: HandSteps)
   };
   await runAll(hand.setUp ?? []);
   await deploy(true);
-  return { url: urlOf(port), repository, deploy, stop: () => end().then(() => start) };
+  return { url: urlOf(port), repository, changesInPlace: true, deploy, stop: () => end().then(() => start) };
 }
 
 /** Docker Compose on an engine of its own, of the kind that Idunn gets. */

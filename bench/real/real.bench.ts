@@ -71,7 +71,7 @@ async function contest(scope: Scope, app: App, bundle: string, run: Run): Promis
 
 async function play(app: App, one: Contestant, { quick, note }: Run): Promise<Omit<Played, 'of'>> {
   let version = 0;
-  await visit(one.url, version, () => null);
+  await visit(one, version, () => null);
   const change = async (hasNewDependency: boolean): Promise<Visit> => {
     if (hasNewDependency) git(one.repository, 'cherry-pick', 'origin/upgrade');
     version += 1;
@@ -79,7 +79,7 @@ async function play(app: App, one: Contestant, { quick, note }: Run): Promise<Om
       text.replace(/version-\d+/, `version-${version}`),
     );
     commit(one.repository, `Version ${version}`);
-    const seen = await visit(one.url, version, () => one.deploy(hasNewDependency));
+    const seen = await visit(one, version, () => one.deploy(hasNewDependency));
     note(`a ${hasNewDependency ? 'dependency' : 'line'} was live after ${Math.round(seen.liveMs)} ms`);
     return seen;
   };
@@ -90,7 +90,7 @@ async function play(app: App, one: Contestant, { quick, note }: Run): Promise<Om
   const dependency = [await change(true)];
   const startsMs: number[] = [];
   while (one.stop !== undefined && startsMs.length < line.length) {
-    startsMs.push((await visit(one.url, version, await one.stop())).liveMs);
+    startsMs.push((await visit(one, version, await one.stop())).liveMs);
   }
   return { line, dependency, startsMs };
 }

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ask } from '../../tests/e2e/lib/world.ts';
+import type { Contestant } from './app.ts';
 
 /** Between two requests: the build runs on the same cores. */
 const THINK_MS = 25;
@@ -15,7 +16,11 @@ export interface Visit {
 }
 
 /** One visitor asks for `/version` until `command` has ended and `version` has answered. */
-export async function visit(url: string, version: number, command: () => unknown): Promise<Visit> {
+export async function visit(
+  { url, changesInPlace }: Pick<Contestant, 'url' | 'changesInPlace'>,
+  version: number,
+  command: () => unknown,
+): Promise<Visit> {
   const begunMs = performance.now();
   let endedMs: number | null = null;
   const broken = new AbortController();
@@ -31,12 +36,13 @@ export async function visit(url: string, version: number, command: () => unknown
     let waitsSinceMs: number | null = null;
     while (!broken.signal.aborted) {
       waitsSinceMs ??= performance.now();
+      const mayBeLive = changesInPlace !== true || endedMs !== null;
       const answer = await ask(url, '/version').catch(() => null);
       const nowMs = performance.now();
       if (answer?.status === 200) {
         longestWaitMs = Math.max(longestWaitMs, nowMs - waitsSinceMs);
         waitsSinceMs = null;
-        if (Number.isNaN(liveMs) && answer.body.includes(`version-${version}`)) liveMs = nowMs - begunMs;
+        if (mayBeLive && Number.isNaN(liveMs) && answer.body.includes(`version-${version}`)) liveMs = nowMs - begunMs;
         if (endedMs !== null && !Number.isNaN(liveMs)) break;
       } else failed += 1;
       if (endedMs !== null && nowMs > endedMs + GIVE_UP_MS) throw new Error(`version ${version} does not answer`);
