@@ -36,6 +36,8 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'reads or checks a setting of that driver': {
     'agent/grants.ts': 1,
     'daemon/forwarded-check.ts': 1,
+    'daemon/previews/address.ts': 1,
+    'daemon/previews/bindings.ts': 1,
     'daemon/region/doctor.ts': 1,
     'daemon/variables/variables.ts': 1,
     'drivers/runtime/containers/images.ts': 1,

@@ -1,6 +1,8 @@
-import type { MigrationEffect, PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
+import type { PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
 import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
+
+export type MigrationEffect = NonNullable<Preview['migration']>;
 
 /** What a store in a server promises about writers, for the plan, the status and the page. */
 export function writersText({

@@ -10,7 +10,6 @@ export { logReader, type Whose } from './runtime/logs/log-reader.ts';
 export type * from './runtime/logs/port.ts';
 export * from './runtime/observer-link/index.ts';
 export * from './runtime/process/index.ts';
-export { lastWordsOf } from './runtime/process/tasks/migration-programs.ts';
 export * from './runtime/removal/index.ts';
 export type * from './runtime/supervisor/executing.ts';
 export type * from './runtime/supervisor/joining.ts';

@@ -6,8 +6,6 @@ export const migration = z.object({
   pauseMs: z.number().nullable(),
 });
 
-export type MigrationEffect = z.infer<typeof migration>;
-
 export const webhookRequest = z.strictObject({ rotate: z.boolean().optional() });
 
 /** The only answer that holds a secret. The operator must paste it into the forge. */

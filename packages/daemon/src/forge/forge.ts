@@ -1,4 +1,4 @@
-import type { MigrationEffect } from '@idunn/client';
+import type { MigrationEffect } from '@idunn/client/database-words';
 
 /** The stored secret that signs a service's webhook. No binding, recipe or command can write this name. */
 export const WEBHOOK_SECRET = '_webhook';

@@ -1,5 +1,5 @@
 import type { EngineApi } from '@idunn/authority';
-import type { MigrationEffect } from '@idunn/client';
+import type { MigrationEffect } from '@idunn/client/database-words';
 
 /** What the rehearsal of a deployment found. `null` if the deployment changes no schema, or is no longer kept. */
 export async function migrationOf(

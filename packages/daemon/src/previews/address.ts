@@ -38,8 +38,7 @@ export const previewUrl = (app: Binding, { listen, tls }: PreviewAddress, host: 
 /** A route without names answers for every name, and so for a preview that is not live yet, or no longer. */
 export function whyCaughtByOther({ bindings }: Pick<Fleet, 'bindings'>, { listen }: PreviewAddress): Refusal | null {
   const other = [...bindings.values()].find(
-    ({ binding: { node, route } }) =>
-      node === 'local' && route?.listen.port === listen.port && route.names.length === 0,
+    ({ binding: { route } }) => route?.listen.port === listen.port && route.names.length === 0,
   );
   if (other === undefined) return null;
   const { target } = other.binding;

@@ -1,6 +1,5 @@
 // Gives a new preview its data: a scrubbed copy of production's, or what a command seeds.
 import { type Command, lastServed, type Requester } from '@idunn/authority';
-import { lastWordsOf } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, risingId, Turns } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
@@ -11,6 +10,7 @@ import type { PreviewDeps } from './deps.ts';
 
 const SEED_LIMIT_MS = 3_600_000;
 const OUTPUT_CHARACTERS = 16_384;
+const OUTPUT_LINES = 20;
 
 interface DataOrder {
   /** The preview's target. */
@@ -132,7 +132,9 @@ export async function seedData(
   await reading;
   if (exitCode === 0 && ended === null) return ok(null);
   if (ended !== null && because === '') return refused(ended);
-  const lines = lastWordsOf(await drivers.hosts.local.upkeep.redact(into, session.activation, output));
+  const redacted = (await drivers.hosts.local.upkeep.redact(into, session.activation, output)).trimEnd();
+  const last = redacted.split(/\r?\n/).slice(-OUTPUT_LINES).join('\n  | ');
+  const lines = last && `; its last lines:\n  | ${last}`;
   const how = because || `ended with exit code ${exitCode}`;
   return refused(refusal('seed-failed', `The seed of ${into} ${how}${lines || '.'}`));
 }

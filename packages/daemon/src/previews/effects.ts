@@ -16,7 +16,7 @@ import { chooseMembers } from './members.ts';
 import { branchOf, titleOf } from './names.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
 
-export interface StepContext {
+export interface PreviewWork {
   readonly deps: PreviewDeps;
   readonly journal: PreviewJournal;
   /** Aborts when a later request makes the step useless. */
@@ -26,7 +26,7 @@ export interface StepContext {
   usedPorts(): readonly number[];
 }
 
-export function effectsOf(work: StepContext): Effects {
+export function effectsOf(work: PreviewWork): Effects {
   const { deps, signal, progress } = work;
   const withProduction = async <T>(use: (production: PreviewedService) => Promise<Outcome<T>>): Promise<Outcome<T>> => {
     const production = await work.production();
@@ -61,7 +61,7 @@ async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promi
 }
 
 /** The copy starts on production's commit, so that the branch's migration runs as it later will in production. */
-async function fill(work: StepContext, record: PreviewRecord, production: PreviewedService) {
+async function fill(work: PreviewWork, record: PreviewRecord, production: PreviewedService) {
   const { deps, signal, progress } = work;
   const { settings, app } = production;
   if (settings.data !== 'copy' || app.binding.state === undefined) return ok(null);
@@ -85,7 +85,7 @@ async function fill(work: StepContext, record: PreviewRecord, production: Previe
   });
 }
 
-async function deploy(work: StepContext, record: PreviewRecord, production: PreviewedService, operationId: string) {
+async function deploy(work: PreviewWork, record: PreviewRecord, production: PreviewedService, operationId: string) {
   const [{ deps, journal }, { ref, name, wish }] = [work, record];
   // The ref of a pull request may lead to a fork, so its binding admits the one commit that the operator named.
   const pinned = branchOf(ref) === null && { selection: 'pinned-object', commit: wish.commit };
@@ -113,7 +113,7 @@ function notesOn(generated: readonly GeneratedBinding[]): string[] {
 }
 
 async function up(
-  work: StepContext,
+  work: PreviewWork,
   { ref: branch, wish, service }: PreviewRecord,
   { member: { target, from }, bound }: GeneratedBinding,
   ref: string | null,
@@ -131,7 +131,7 @@ async function up(
 }
 
 /** Submits a command, and returns its transaction once that has succeeded. */
-async function run({ deps, journal, signal }: StepContext, command: Command): Promise<Outcome<string>> {
+async function run({ deps, journal, signal }: PreviewWork, command: Command): Promise<Outcome<string>> {
   const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
   if (signal.aborted && kind === 'up')
     return refused(refusal('work-aborted', 'A later request for the preview has replaced this one.'));
@@ -150,7 +150,7 @@ async function run({ deps, journal, signal }: StepContext, command: Command): Pr
 }
 
 async function clear(
-  work: StepContext,
+  work: PreviewWork,
   { name, wish, progress: { members } }: PreviewRecord,
 ): Promise<Outcome<unknown>> {
   const { context, drivers } = work.deps;
@@ -171,7 +171,7 @@ async function clear(
   return ok('cleared');
 }
 
-async function removeMember(work: StepContext, member: PreviewMember, by: Requester): Promise<Outcome<unknown>> {
+async function removeMember(work: PreviewWork, member: PreviewMember, by: Requester): Promise<Outcome<unknown>> {
   const { context, parts } = work.deps;
   const { target } = member;
   const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps), ...by } as const;

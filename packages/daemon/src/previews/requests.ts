@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { fleetOn } from '@idunn/release';
 import { recordGrant } from '../new-service/add.ts';
 import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';
 import { follow, markOf } from './decide.ts';
@@ -96,7 +97,7 @@ async function want(
   const why =
     (isNew ? whyFull(state, production) : null) ??
     whySameSite(context.fleet.last.fleet, production.settings) ??
-    whyCaughtByOther(context.fleet.last.fleet, address) ??
+    whyCaughtByOther(fleetOn(context.fleet.last.fleet, context.machine.name), address) ??
     (isOrdered ? whyNoCertificate(context.fleet.last.fleet, host, orders, atMs) : null) ??
     (await state.drivers.hosts.local.whyNotIsolated());
   if (why !== null) return refused(why);

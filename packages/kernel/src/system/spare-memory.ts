@@ -7,13 +7,13 @@ const RESTING_SHARE = 0.03;
 const GROWTH = { bytes: 3 * 1024 * 1024, share: 0.04 } as const;
 
 /** What a program has taken so far. */
-export interface Taken {
+export interface MemoryTaken {
   readonly cpuMs: number;
   readonly residentBytes: number;
 }
 
 /** Answers a function to call at each look. It calls `release` once the program has grown and come to rest. */
-export function releasingAtRest(read: () => Taken, release: () => void): () => void {
+export function releasingAtRest(read: () => MemoryTaken, release: () => void): () => void {
   let [lastCpuMs, keptBytes] = [read().cpuMs, 0];
   return () => {
     const { cpuMs, residentBytes } = read();
@@ -31,7 +31,7 @@ export function releasingAtRest(read: () => Taken, release: () => void): () => v
  * keeps every free page below its highest block: after a few deployments, that is a third of the daemon's memory.
  */
 export function returnSpareMemory(): void {
-  const read = (): Taken => {
+  const read = (): MemoryTaken => {
     const { user, system } = process.cpuUsage();
     return { cpuMs: (user + system) / 1_000, residentBytes: process.memoryUsage.rss() };
   };

@@ -1,6 +1,6 @@
-import { canonicalJson } from '@idunn/kernel';
-import { type Plan, serverStoreOf, startKindOf, traitsOf } from '@idunn/release';
+import { type Plan, startKindOf, traitsOf } from '@idunn/release';
 import { loginState, usedState } from '../../model/replica-plan.ts';
+import { sharingOf } from '../../model/sharing.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
@@ -17,18 +17,6 @@ export const runsBeforeGrant = (plan: Plan): boolean => traitsOf(plan.state).may
 
 /** The same holds for its SQLite and file stores. It can write to them until its last process is gone. */
 export const sharesFiles = (plan: Plan): boolean => traitsOf(plan.state).sharesFiles;
-
-/** What two builds must have in common to use the same files at once; `null` if the plan permits no such use. */
-const sharingOf = ({ state, launch }: Plan): string | null =>
-  state?.sharedWriters === undefined
-    ? null
-    : canonicalJson([
-        state.root,
-        state.stateId,
-        state.stores,
-        serverStoreOf(state)?.kind ?? null,
-        launch.identity ?? null,
-      ]);
 
 /** PostgreSQL is the only store. Its server proves that a process cannot write, so the process need not be gone. */
 export const isFencedByServer = (plan: Plan): boolean => usedState(plan)?.fence === 'sessions-ended';
