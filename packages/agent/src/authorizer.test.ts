@@ -279,7 +279,7 @@ const CALLS_BY_POWER = {
   static: 'site.install,check,flip,serve',
   backups: 'backups.take,check,tryOut,list,remove',
   offsite: 'backups.read',
-  migrations: 'migration.rehearse,backUp,run,isUnchanged,discardUndo',
+  migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo',
   restore: 'restore.verify,replace',
   secrets: 'secrets.give',
   contracts: 'contracts.check',
