@@ -40,7 +40,7 @@ async function measure(run: Run): Promise<Outcome> {
     const note = (text: string): void => run.note(`${name}: ${text}`);
     try {
       const bundle = await bundleOf(name, app, file);
-      figures.push(...figuresOf(name, await withScope((scope) => contest(scope, app, bundle, { ...run, note }))));
+      figures.push(...figuresOf(name, await contest(app, bundle, { ...run, note })));
       conditions.push(`${name}: ${app.origin}.`);
     } catch (error) {
       note(String(error));
@@ -53,14 +53,17 @@ async function measure(run: Run): Promise<Outcome> {
 }
 
 /** The contestants play one after the other, so that none pays for another's work. By hand comes first. */
-async function contest(scope: Scope, app: App, bundle: string, run: Run): Promise<readonly Played[]> {
-  const registry = app.images && (await serveImages(scope, app.images())).address;
+async function contest(app: App, bundle: string, run: Run): Promise<readonly Played[]> {
+  // Scopes are not nested, because at an interrupt the first one to end would end the process.
+  const registry = async (scope: Scope) => (await serveImages(scope, app.images?.() ?? {})).address;
+  const withIdunn = (command?: string) => async (scope: Scope) =>
+    enterIdunn(scope, bundle, app.images && (await registry(scope)), command);
   const entries = new Map<string, (scope: Scope) => Promise<Contestant>>();
   const { byHand } = app;
-  if (byHand !== undefined) entries.set('by hand', (own) => enterByHand(own, bundle, byHand));
-  else if (registry !== undefined) entries.set('docker compose', (own) => enterCompose(own, bundle, registry));
-  entries.set('Idunn', (own) => enterIdunn(own, bundle, registry));
-  if (BASELINE !== null) entries.set(BASELINE.commit, (own) => enterIdunn(own, bundle, registry, BASELINE?.command));
+  if (byHand !== undefined) entries.set('by hand', (scope) => enterByHand(scope, bundle, byHand));
+  else entries.set('docker compose', async (scope) => enterCompose(scope, bundle, await registry(scope)));
+  entries.set('Idunn', withIdunn());
+  if (BASELINE !== null) entries.set(BASELINE.commit, withIdunn(BASELINE.command));
   const played: Played[] = [];
   for (const [of, enter] of entries) {
     run.note(`setting up ${of}`);
