@@ -15,7 +15,7 @@ import type { GateOrders } from './orders.ts';
 
 /** The launcher's file, with the same extension as this module. */
 const launcherFile = import.meta.url.endsWith('.ts') ? './launcher.ts' : './launcher.js';
-const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
+export const LAUNCHER = fileURLToPath(new URL(launcherFile, import.meta.url));
 const relayFile = import.meta.url.endsWith('.ts') ? './port-relay.ts' : './port-relay.js';
 const PORT_RELAY = fileURLToPath(new URL(relayFile, import.meta.url));
 const innerFile = import.meta.url.endsWith('.ts')

@@ -8,6 +8,7 @@ import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { forwardDirectories } from '../database-relay/addresses.ts';
+import { LAUNCHER } from '../gate/launcher-birth.ts';
 import { ownProgram, packageOf } from '../managed/paths.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { processFiles } from '../process-files.ts';
@@ -73,7 +74,7 @@ export async function isolatedNamespace(
     temporary: await makeTemporary(options.roots, activation),
     shown: [
       process.execPath,
-      packageOf(import.meta.filename),
+      packageOf(LAUNCHER),
       ...(options.probeServer ? ownProgram(options.probeServer, {}).read : []),
       ...(request.compiled ?? []),
       ...(observer === null ? [] : [dirname(observer.socket)]),
