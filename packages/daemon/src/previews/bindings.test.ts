@@ -121,6 +121,7 @@ test('a preview has its own servers, which start first, and no worker or other s
     ['p-db', 'p-redis', 'p'],
   );
   assert.deepEqual([app?.state?.postgres, app?.secret['postgres']], [{ secret: 'postgres' }, { server: 'p-db' }]);
+  assert.match(app?.state?.id ?? '', /^preview-[0-9a-f]{8}$/);
   assert.equal(app?.route?.internal?.port, 17_000);
   assert.equal(app?.source.ref, 'refs/heads/a"\'#b');
   assert.deepEqual([app?.workload.driver, app?.workload.workers, app?.limits.memory_bytes], ['process', false, 3e8]);

@@ -1,7 +1,7 @@
 // Generates a preview's bindings from production's. Only the keys that are named here are carried over, so a grant
 // that bindings get later does not reach a branch by itself (I11).
 import { serverBinding } from '@idunn/init';
-import { type Outcome, ok, parseServer, SERVERS } from '@idunn/kernel';
+import { digestJson, type Outcome, ok, parseServer, SERVERS } from '@idunn/kernel';
 import {
   type Binding,
   type BindingDocument,
@@ -199,7 +199,8 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
     },
     state: binding.state && {
       ...pick(written['state'], OF_STATE),
-      ...(store && { [store.kind]: { secret: store.secret } }),
+      // The id names the database, for which a preview's name may be too long.
+      ...(store && { [store.kind]: { secret: store.secret }, id: `preview-${digestJson(member.target).slice(-8)}` }),
       root: member.root,
     },
     environment: unlessEmpty(variables.environment),
