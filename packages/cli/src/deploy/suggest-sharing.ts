@@ -13,6 +13,7 @@ export async function suggestSharing({ client, json, environment }: Context, eve
   if (files?.canShare !== true || files.sharedWriters) return;
   environment.out.write(
     `  If several processes of ${target} can use its data at once, shared_writers = true under [state] in ` +
-      `bindings/${target}.toml spares visitors this wait. The guide to migrations explains the risk.\n`,
+      `bindings/${target}.toml spares visitors this wait. ` +
+      'It rules out alternate_user, and the guide to migrations explains the risk.\n',
   );
 }
