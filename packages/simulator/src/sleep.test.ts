@@ -14,7 +14,8 @@ async function sleepAndWake(shape: TargetShape, wakeAfterMs: number, crashAt: nu
     subscribe: (listener) => void (tell = listener),
   };
   const deploys = [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }] as const;
-  const scenario = { ...CALM, seed: crashAt ?? 1, shapes: { app: shape }, deploys, crashAt };
+  // With one seed, each run is the calm one until its crash, and so reaches its crash point.
+  const scenario = { ...CALM, seed: 1, shapes: { app: shape }, deploys, crashAt };
   const simulation = new Simulation(scenario, { ports: (ports) => ({ ...ports, sleep }) });
   const { time, world } = simulation;
   const alive = () => [...world.processes.values()].filter((one) => one.alive).length;
