@@ -63,8 +63,11 @@ test('previews come, change and go with their branches', { skip: skip || NO_PEBB
     recipe: '[[state.store]]\nid = "db"\nkind = "sqlite"\npath = "app.db"\n',
     interpreter: { name: 'node', path: realpathSync(process.execPath) },
     port: ports.tlsPort,
-    route: `names = ["shop.example.org"]\nredirect = { port = ${ports.httpPort} }\ntls = { acme = true }`,
-    binding: `[state]\nroot = "${fleet.work}/shop"\n[environment]\nPORT = "{endpoint-port}"\nDB = "{state-path:db}"\n`,
+    route: `names = ["shop.example.org"]\nredirect = { port = ${ports.httpPort} }\ntls = { acme = true }
+internal = { port = ${ports.tlsPort - 2} }`,
+    binding: `[state]\nroot = "${fleet.work}/shop"\n[environment]\nPORT = "{endpoint-port}"\nDB = "{state-path:db}"
+KEY = { secret = "key", always = true }\n[secret.key]\nstored = true\ngenerate = true
+[link]\nself = { service = "shop", port = 80, wait = false }\n`,
   });
   const file = join(fleet.directory, 'bindings/shop.toml');
   const plain = (await readFile(file, 'utf8')).replace('[source]\n', '[source]\npoll = "1s"\n');
@@ -182,6 +185,15 @@ test('previews come, change and go with their branches', { skip: skip || NO_PEBB
     await until(list, ({ previews }) => previews.length === 0);
     assert.deepEqual([...leftovers('shop-pr-7'), ...leftovers('shop-fix')], []);
     assert.equal((await visit(fleet, 'shop.example.org', root)).body, 'main');
+  });
+
+  await t.test('a removal of the service names its previews', async () => {
+    await allow('previews.example');
+    await preview(0, 'up', 'fix/old');
+    const { code, out, err } = await fleet.idunn('remove', 'shop', '--confirm', 'shop', '--no-backup');
+    assert.deepEqual([code, /Its previews stay/.test(out)], [0, true], out + err);
+    await preview(0, 'down', 'fix/old');
+    assert.deepEqual(leftovers('shop-fix'), []);
   });
 
   await t.test('a static site has previews too', async () => {

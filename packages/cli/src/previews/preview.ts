@@ -58,7 +58,8 @@ export async function removePreviews(context: Context, { targets }: Status): Pro
     const asked = await context.client.changePreview(service, { action: 'down', branch: target });
     const listed = asked.ok ? await follow({ ...context, json: true }, service, target, {}) : asked;
     const why = listed.ok ? listed.value.previews.find((one) => one.target === target)?.failure : listed.refusal;
-    if (why) return refuse(context.environment, context.json, why);
+    // An earlier removal may have ended since the status was read.
+    if (why && why.code !== 'preview-unknown') return refuse(context.environment, context.json, why);
   }
   return EXIT.done;
 }

@@ -94,7 +94,9 @@ async function removeOne(
     const mayRepeat = before.refusal.code === 'target-unknown' && options.operationId !== undefined;
     return mayRepeat ? run(context, request, options) : refuse(environment, json, withSuggestion(before.refusal));
   }
-  const question = { name: target, command: `idunn remove ${target}`, warning: renderRemoval(before.value) };
+  const previews = await previewsLine(context, target);
+  const warning = [...renderRemoval(before.value), ...previews];
+  const question = { name: target, command: `idunn remove ${target}`, warning };
   const unconfirmed = await confirmName(context, question, options.confirm);
   if (unconfirmed !== null) return unconfirmed;
   const backup = await wantsBackup(context, before.value, options);
@@ -111,11 +113,17 @@ async function removeOne(
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
   const isTaken = code === EXIT.done || code === EXIT.going;
   if (!json && isTaken)
-    printLines(environment.out, renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)));
-  const status = json || !isTaken ? null : await client.status();
-  if (status?.ok && status.value.targets.some(({ previewOf }) => previewOf === target))
-    printLines(environment.out, [`Its previews stay too: idunn preview list --service ${target}`]);
+    printLines(environment.out, [
+      ...renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)),
+      ...previews,
+    ]);
   return code;
+}
+
+async function previewsLine({ client, json }: Context, target: string): Promise<string[]> {
+  const status = json ? null : await client.status();
+  const hasPreviews = status?.ok && status.value.targets.some(({ previewOf }) => previewOf === target);
+  return hasPreviews ? [`Its previews stay, with their data: idunn preview list --service ${target}`] : [];
 }
 
 /** Returns `null` if the state is to be deleted and the user did not say whether to back it up. */

@@ -60,7 +60,8 @@ export async function isDown(store: RecordReader, target: string): Promise<boole
 export async function credentialUsers(store: RecordReader, provider: string, name?: string): Promise<string[]> {
   const users: string[] = [];
   for (const { target, dependencies } of (await admittedNodes(store)).values()) {
-    if (!dependencies.some((one) => one.provider === provider)) continue;
+    // A service that links to itself starts with its own secrets, which are no credential.
+    if (target === provider || !dependencies.some((one) => one.provider === provider)) continue;
     const secrets = await admittedSecrets(store, target);
     const names = secrets.flatMap((one) => ('storedFor' in one && one.storedFor === provider ? [one.storedAs] : []));
     if (name === undefined ? names.length > 0 : names.includes(name)) users.push(target);

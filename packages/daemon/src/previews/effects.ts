@@ -155,6 +155,13 @@ async function clear(
 ): Promise<Outcome<unknown>> {
   const { context, drivers } = work.deps;
   work.progress('Removing its services and data');
+  const { bindings } = (await context.fleet.read()).fleet;
+  const programs = members.filter(({ target }) => bindings.get(target)?.binding.source.server === undefined);
+  // Parts that use each other's credentials can be removed only once one of them is down.
+  for (const { target } of programs.length > 1 ? programs : []) {
+    if ((await work.deps.parts.engine.target(target))?.admitted)
+      await run(work, { kind: 'down', target, operationId: newOperationId(work.deps), ...wish.by });
+  }
   // The engine keeps a service that another one still needs, so that one gets its turn in a later round.
   for (let left = members; left.length > 0; ) {
     const needed: PreviewMember[] = [];
