@@ -185,6 +185,5 @@ async function removeMember(work: PreviewWork, member: PreviewMember, by: Reques
   const removed = (await parts.engine.target(target)) && (await run(work, command));
   if (removed?.ok === false) return removed;
   await removeTree(backupDirectory(context.directories, { target }));
-  await revoke(work.deps, member, by);
-  return ok(await context.fleet.read());
+  return ok(await revoke(work.deps, member, by));
 }

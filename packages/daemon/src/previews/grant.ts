@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Requester } from '@idunn/authority';
 import { loginDigest, loginHash } from '@idunn/drivers';
@@ -128,6 +129,9 @@ export async function revoke(deps: PreviewDeps, { target, user, root }: PreviewM
   await context.secrets.removeAll(target, by);
   await removeTree(root);
   if (existsSync(file)) await recordGrant(context, by, { kind: 'binding.deleted', subject: target, body: {} });
-  await removeTree(file);
+  for (const one of [join(dirname(file), `.${target}.adding`), file]) await removeTree(one);
+  // Each read of the bindings gives a service its key, also between its removal and here.
+  await context.fleet.read();
+  await context.keyring.remove(target);
   if ((await accountOf(user)).kind !== 'absent') await promisify(execFile)('userdel', [user], USERADD);
 }

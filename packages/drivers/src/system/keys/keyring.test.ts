@@ -133,3 +133,14 @@ test('I6: wherever making or retiring a signer is cut off, the newest whole one 
   await keyring.retire('ghostlight', made.value.record.keyId);
   assert.deepEqual((await readdir(join(state, 'keys/signers'))).toSorted(), ['ghostlight~2', 'ghostlight~2.json']);
 });
+
+test('a removal deletes the draft of a key that a crash has left, and no other target’s', async (t) => {
+  const state = await stateDirectory(t);
+  const keyring = openKeyring(state, systemClock());
+  await keyring.admit('shop');
+  const signers = join(state, 'keys/signers');
+  for (const name of ['.shop.json.1a.draft', '.shop.1a.draft', '.shop-2.1a.draft'])
+    await writeFile(join(signers, name), '');
+  await keyring.remove('shop');
+  assert.deepEqual(await readdir(signers), ['.shop-2.1a.draft']);
+});

@@ -1,5 +1,5 @@
 import { lstat, readdir, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type Clock, keyRecordPath } from '@idunn/kernel';
 
 /** The files of the targets' signers: `TARGET` for the first, then `TARGET~2`, `TARGET~3` and so on. */
@@ -79,7 +79,10 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
     of: async (target) => (await numbersOf(target)).map((number) => fileOf(target, number)),
     next: async (target) => fileOf(target, ((await numbersOf(target))[0] ?? 0) + 1),
     async remove(file) {
-      for (const one of [file, keyRecordPath(file)]) await rm(one, { force: true });
+      // A daemon that died while it wrote the key has left a draft.
+      const drafts = (await names()).filter((name) => name.startsWith(`.${basename(file)}.`));
+      for (const one of [...drafts.map((name) => join(directory, name)), file, keyRecordPath(file)])
+        await rm(one, { force: true });
     },
     async all() {
       const found = new Set((await names()).map((name) => name.replace(/\.json$/, '')));
