@@ -281,7 +281,8 @@ test('a preview’s container leaves the machine’s network, and is probed insi
     service: '',
     health: '',
     port: port(11),
-    binding: environment,
+    // A preview pulls from a registry with a port only if its binding names that.
+    binding: `${environment}\n[runner.dockerfile]\nkind = "dockerfile"\nregistries = ["${hub.address}"]\n`,
   });
   const argv = (part: string): string[] => [process.execPath, '/app.mjs', part];
   await fleet.commit({
