@@ -23,7 +23,9 @@ export const askAs = ({ page }: Tab, path: string, body?: object): Promise<{ sta
   page.evaluate(`(async (path, body) => {
     const key = localStorage.getItem('idunn.session-key');
     const headers = { 'content-type': 'application/json', 'idunn-session-key': key };
-    const response = await fetch(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
+    const send = () => fetch(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
+    // The claims are about what the daemon answers, so a request that got no answer is sent once more.
+    const response = await send().catch(send);
     let text = '';
     if (response.ok && /events|follow/.test(path)) await response.body.cancel();
     else for await (const piece of response.body.pipeThrough(new TextDecoderStream())) {
