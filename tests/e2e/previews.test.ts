@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -110,13 +110,15 @@ KEY = { secret = "key", always = true }\n[secret.key]\nstored = true\ngenerate =
     );
     return answer?.status === 200 ? answer.body : (answer?.status ?? 0);
   }
+  const accounts = (): string[] =>
+    ['/etc/passwd', '/etc/group'].flatMap((one) => readFileSync(one, 'utf8').split('\n'));
+  // An interrupted run may have left users on this machine.
+  const earlier = new Set(accounts());
   /** Every file, user and certificate that has the name of a preview. */
   function leftovers(name: string): string[] {
     const files = spawnSync('find', [fleet.work, '-name', `*${name}*`], { encoding: 'utf8' }).stdout;
-    const users = spawnSync('grep', ['-h', `^idunn-${name.slice(0, 17)}`, '/etc/passwd', '/etc/group'], {
-      encoding: 'utf8',
-    }).stdout;
-    return `${files}${users}`.split('\n').filter(Boolean);
+    const users = accounts().filter((line) => line.startsWith(`idunn-${name.slice(0, 17)}`) && !earlier.has(line));
+    return [...files.split('\n').filter(Boolean), ...users];
   }
 
   await t.test('a refusal says what to do', async () => {

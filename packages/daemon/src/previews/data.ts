@@ -1,10 +1,9 @@
 // Gives a new preview its data: a scrubbed copy of production's, or what a command seeds.
-import { type Command, lastServed, type Requester } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused, risingId, Turns } from '@idunn/kernel';
+import { lastServed, type Requester } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
-import { resultOf } from '../new-service/add.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import type { PreviewDeps } from './deps.ts';
 
@@ -20,17 +19,19 @@ interface DataOrder {
   readonly progress: (text: string) => void;
 }
 
-export type DataCopyOrder = DataOrder & Readonly<{ from: string; settings: PreviewSettings }>;
+export interface DataCopyOrder extends DataOrder {
+  readonly from: string;
+  readonly settings: PreviewSettings;
+  /** Runs a command on the preview. A restore is awaited even after an abort, because it reads the scrubbed file. */
+  readonly run: (
+    action: { kind: 'up'; ref: string } | { kind: 'restore'; file: string; fromService: string },
+  ) => Promise<Outcome<unknown>>;
+}
+
 export type CopiedData = Readonly<{ backup: string; takenAt: string; commit: string }>;
 
-/** One copy of a service at a time: each needs room and a temporary server, and the next can use its backup. */
-const turns = new Turns();
-
 /** Fills the stores of a preview that has never run. `commit` is production's, which the data fits. */
-export const copyData = (deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> =>
-  turns.take(order.from, () => copy(deps, order));
-
-async function copy(deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
+export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
   const { context, drivers, parts } = deps;
   const { from, settings, by, signal, progress } = order;
   const { scrub, neutralise, uploads } = settings;
@@ -50,37 +51,18 @@ async function copy(deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<Co
   const { file, manifest } = backup.value;
   progress(`Copying the data of ${from}, as of ${manifest.takenAt}`);
   const request = { file, plan, release, scrub, neutralise, uploads, progress };
-  const restored = await scrubBackup(request, signal, (scrubbed) => restore(deps, order, scrubbed, commit));
+  const restored = await scrubBackup(request, signal, (scrubbed) => restore(order, scrubbed, commit));
   return restored.ok ? ok({ backup: file, takenAt: manifest.takenAt, commit }) : restored;
 }
 
-async function restore(
-  deps: PreviewDeps,
-  order: DataCopyOrder,
-  file: string,
-  commit: string,
-): Promise<Outcome<unknown>> {
+async function restore(order: DataCopyOrder, file: string, commit: string): Promise<Outcome<unknown>> {
   const command = { kind: 'restore', file, fromService: order.from } as const;
   order.progress(`Loading the copy into ${order.into}`);
-  const restored = await submit(deps, order, command);
+  const restored = await order.run(command);
   if (restored.ok || restored.refusal.code !== 'backup-not-accepted') return restored;
   // A service that never ran is restored by the recipe at the head of its ref, which may be ahead of what is live.
-  const deployed = await submit(deps, order, { kind: 'up', ref: commit });
-  return deployed.ok ? submit(deps, order, command) : deployed;
-}
-
-type Action = { kind: 'up'; ref: string } | { kind: 'restore'; file: string; fromService: string };
-
-/** Waits for the transaction's end even after an abort, because it reads the scrubbed file. */
-async function submit({ context: { machine }, parts: { engine } }: PreviewDeps, order: DataOrder, action: Action) {
-  const { into, by, signal } = order;
-  if (signal.aborted) return refused(refusal('preview-not-copied', `The copy into ${into} was interrupted.`));
-  const command: Command = { ...by, ...action, target: into, operationId: risingId(machine.ids, machine.clock, 'op') };
-  const receipt = await engine.submit(command);
-  if (!receipt.ok) return receipt;
-  const result = await resultOf(engine, receipt.value.transaction);
-  if (result?.outcome === 'done' || result?.outcome === 'admitted') return receipt;
-  return refused(result?.refusal ?? refusal('preview-not-copied', `The ${action.kind} of ${into} did not complete.`));
+  const deployed = await order.run({ kind: 'up', ref: commit });
+  return deployed.ok ? order.run(command) : deployed;
 }
 
 async function liveRelease({ store, machines }: DaemonContext, target: string) {

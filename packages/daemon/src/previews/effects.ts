@@ -44,7 +44,6 @@ export function effectsOf(work: PreviewWork): Effects {
       withProduction(async ({ settings: { seed: argv } }) => {
         if (argv === undefined) return ok('no seed');
         await begin();
-        progress('Running the seed command');
         return awake(deps, into, () => seedData(deps, { into, argv, by, signal, progress }));
       }),
     clear: (record) => clear(work, record),
@@ -74,8 +73,16 @@ async function fill(work: PreviewWork, record: PreviewRecord, production: Previe
       const started = await up(work, record, part, live?.admitted?.revision ?? null);
       if (!started.ok) return started;
     }
-    const order = { from: record.service, into: record.name, settings, by: record.wish.by, signal, progress };
-    const copied = await copyData(deps, order);
+    const { by } = record.wish;
+    const copied = await copyData(deps, {
+      from: record.service,
+      into: record.name,
+      settings,
+      by,
+      signal,
+      progress,
+      run: (action) => run(work, { ...by, ...action, target: record.name, operationId: newOperationId(deps) }),
+    });
     if (!copied.ok) return copied;
     const { commit, takenAt } = copied.value;
     const started = await up(work, record, generated.value[at] as GeneratedBinding, commit);
@@ -133,7 +140,7 @@ async function up(
 /** Submits a command, and returns its transaction once that has succeeded. */
 async function run({ deps, journal, signal }: PreviewWork, command: Command): Promise<Outcome<string>> {
   const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
-  if (signal.aborted && kind === 'up')
+  if (signal.aborted && (kind === 'up' || kind === 'restore'))
     return refused(refusal('work-aborted', 'A later request for the preview has replaced this one.'));
   const checked = await checkCommand(parts, command, ok('known'));
   const receipt = checked.ok ? await parts.engine.submit(command) : checked;
