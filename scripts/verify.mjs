@@ -34,7 +34,7 @@ import { requireEveryTest } from './lib/test-files.mjs';
 /** @typedef {import('./lib/run-jobs.mjs').Job} Job */
 
 const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
-  (nothing)             types, lint, unit tests, the simulator, and an end-to-end path through each promise
+  (nothing)             types, lint, the quick unit tests and sweeps, and an end-to-end path through each promise
   --changed [--since REV]
                         types, lint, rules and the nearest tests, for uncommitted changes or else the last commit
   --all [--restart]     every test and quick proof; goes on where an interrupted or failed run ended
@@ -46,7 +46,7 @@ const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
 const BUDGETS_S = { changed: 2 * 60, verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
 /** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
-const SLICE = { untilS: 21 * 60, leastJobs: 6 };
+const SLICE = { untilS: 19 * 60, leastJobs: 6 };
 /** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. It takes up to 4 minutes. */
 const CLUSTER_UNTIL_S = 24 * 60;
 /** `--changed` starts no optional test after the first time, and ends those that still run at the second. */

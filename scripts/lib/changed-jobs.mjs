@@ -2,13 +2,14 @@
 import { importersOf, isOwnTest, nearestTests } from './nearest-tests.mjs';
 import { jobsOf } from './run-suite.mjs';
 import { SUITES } from './suites.mjs';
+import { filesOf } from './test-files.mjs';
 
 /** @typedef {import('./run-jobs.mjs').Job} Job */
 
 /** How many of the nearest test files stand in for a missing own test, and how many run at most. */
 const NEAREST = { insteadOfOwn: 3, most: 24 };
 /** The tests of other suites start the bundled command, which takes half a minute to make. */
-const WITHOUT_BUNDLE = ['unit', 'simulator'];
+const WITHOUT_BUNDLE = ['unit', 'slow-unit', 'simulator'];
 
 /**
  * The jobs of `verify --changed`. `optional` ones run as far as the time allows. `left` is the rest of `allJobs`,
@@ -36,7 +37,7 @@ export function changedJobs(changed, files, allJobs, missing) {
   const testJobs = (test) => {
     const [, folder = '', name = ''] = /^(.*)\/(.*)\.test\.ts$/.exec(test) ?? [];
     const { alone = false, as, tests: groups = [] } = SUITES.find((suite) => suite.name === jobOf(test)?.suite) ?? {};
-    const isBuilt = groups.some((group) => group.built && test.startsWith(`${group.folder}/`));
+    const isBuilt = groups.some((group) => group.built && filesOf(group).includes(test));
     const tests = [
       { folder, only: [name], built: isBuilt, unbundled: !needsBundle, job: /** @type {const} */ ('file') },
     ];

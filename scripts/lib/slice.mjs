@@ -1,5 +1,6 @@
 // @ts-check
 import { createHash } from 'node:crypto';
+import { dirname } from 'node:path';
 import { STARTS_NODES } from './suites.mjs';
 
 /** @typedef {Pick<import('./run-jobs.mjs').Job, 'name' | 'files'>} Named */
@@ -44,7 +45,8 @@ export const startsNodes = ({ files }) => files.some((file) => STARTS_NODES.test
 
 /**
  * How closely a job is tied to the changed files. 3: its own file changed. 2: a changed file or one of its folders
- * is named like the job. 1: it covers a changed package. 0: none of these.
+ * is named like the job, or lies beside its unit test.
+ * 1: it covers a changed package. 0: none of these.
  *
  * @type {(job: Named, changed: readonly string[]) => number}
  */
@@ -53,6 +55,8 @@ function closeness({ name, files }, changed) {
   const topics = new Set(files.length === 1 ? files.map(topicOf) : [topicOf(name.split(':')[0] ?? '')]);
   const code = changed.filter((path) => !/\.md$|\.test\.ts$/.test(path));
   if (code.some((path) => path.split('/').some((part) => topics.has(topicOf(part))))) return 2;
+  if (files.some((file) => file.startsWith('packages/') && code.some((path) => dirname(path) === dirname(file))))
+    return 2;
   const packages = new Set(code.flatMap((path) => /^packages\/([^/]+)\//.exec(path)?.[1] ?? []));
   return [...packages].some((one) => COVERED_BY[one]?.split(' ').some((topic) => topics.has(topic))) ? 1 : 0;
 }

@@ -1,5 +1,6 @@
 // @ts-check
 import { currentCommit, seedOf } from './checkout.mjs';
+import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
 
 /**
  * The first run that includes a job. `verify`: every run. `ci`: every run of `.ci/run`. `all`: `verify -- --all`, and
@@ -97,6 +98,15 @@ const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS : [];
 /** @type {(folders: readonly string[], how: Omit<Tests, 'folder'>) => Tests[]} */
 const inEach = (folders, how) => folders.map((folder) => ({ ...how, folder }));
 
+/** @param {string} name Of a test below `packages`. */
+const isBuilt = (name) => [...BUILT, ...BUILT_IN_ONE].includes(`packages/${name.split('/')[0]}`);
+
+/** @type {(tests: Tests) => Tests} */
+const withoutSlow = (tests) => ({
+  ...tests,
+  except: [...(tests.except ?? []), ...[...SLOW_UNITS, ...STORED_DATA].map((name) => `packages/${name}.test.ts`)],
+});
+
 /** @type {readonly Suite[]} */
 export const SUITES = [
   {
@@ -170,9 +180,9 @@ export const SUITES = [
       {
         folder: SIMULATOR,
         job: 'one-process',
-        parts: 2,
-        except: WIDE_SWEEPS.map((name) => `${SIMULATOR}/${name}.test.ts`),
+        except: [...NARROW_SWEEPS, ...WIDE_SWEEPS].map((name) => `${SIMULATOR}/${name}.test.ts`),
       },
+      { folder: SIMULATOR, job: 'one-process', parts: 2, only: NARROW_SWEEPS, tier: 'ci' },
       { folder: SIMULATOR, job: 'one-process', parts: 3, only: WIDE_SWEEPS, tier: 'all' },
     ],
   },
@@ -223,6 +233,15 @@ export const SUITES = [
         except: ['packages/release/src/tools/installer.test.ts', 'packages/init/src/compose/oracle.test.ts'],
       }),
       ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
+    ].map(withoutSlow),
+  },
+  {
+    name: 'slow-unit',
+    tier: 'all',
+    tests: [
+      { folder: 'packages', job: 'file', built: true, only: STORED_DATA, tier: 'ci' },
+      { folder: 'packages', job: 'file', built: true, only: SLOW_UNITS.filter(isBuilt) },
+      { folder: 'packages', job: 'file', only: SLOW_UNITS.filter((name) => !isBuilt(name)) },
     ],
   },
 ];

@@ -30,11 +30,11 @@ test('every job has a name of its own, and every proof is a job', () => {
   );
 });
 
-test('the default runs every unit test, and CI a rollout, the page and a failover', () => {
+test('the default runs every unit test that is not listed as slow, and CI a rollout, the page and a failover', () => {
   const filesIn = (some: readonly Job[]) =>
     new Set(some.flatMap(({ files }) => files).filter((file) => /^packages\/(?!simulator\/)/.test(file)));
   // The suite `postgres` starts a server for each case, in versions that Debian does not have. `tools` downloads.
-  const units = jobs.filter(({ suite }) => suite !== 'postgres' && suite !== 'tools');
+  const units = jobs.filter(({ suite }) => !['postgres', 'tools', 'slow-unit'].includes(suite));
   assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(units));
   const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
   for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
@@ -50,6 +50,11 @@ test('the slice begins with a changed test, then with those named like a changed
   assert.equal(order[0], 'end-to-end: tests/e2e/tenants.test.ts');
   for (const name of ['proofs: nomad', 'end-to-end: tests/e2e/nomad.test.ts']) assert.ok(order.indexOf(name) < 4, name);
   assert.deepEqual(order.toSorted(), namesOf(slow).toSorted());
+});
+
+test('a changed file brings the slow unit tests beside it to the front', () => {
+  const order = namesOf(sliceOrder(slow, ['packages/drivers/src/state/adopt/fence.ts'], 'a'));
+  assert.ok(order.indexOf('slow-unit: packages/drivers/src/state/adopt/return-stores.test.ts') < 12);
 });
 
 test('a job runs alone if it starts Kubernetes nodes, and only in the slow tier', () => {

@@ -192,8 +192,16 @@ KEY = { secret = "key", always = true }\n[secret.key]\nstored = true\ngenerate =
   await t.test('a removal of the service names its previews', async () => {
     await allow('previews.example');
     await preview(0, 'up', 'fix/old');
+    assert.deepEqual((await list()).warnings, []);
+    assert.equal((await fleet.idunn('secret', 'set', 'shop', 'previews.password', '--generate')).code, 0);
+    assert.match((await list()).warnings.join(), /fix\/old keeps its earlier password/);
+    const nameless = (await readFile(file, 'utf8')).replace(/^(?:names|redirect|tls) = .*\n/gm, '');
+    await writeFile(file, `${nameless}listen = { port = ${ports.tlsPort} }\n`);
+    assert.match((await list()).warnings.join(), /shop answers for every name/);
+    await allow('previews.example');
     const { code, out, err } = await fleet.idunn('remove', 'shop', '--confirm', 'shop', '--no-backup');
     assert.deepEqual([code, /Its previews stay/.test(out)], [0, true], out + err);
+    assert.equal((await list()).login, null);
     await preview(0, 'down', 'fix/old');
     assert.deepEqual(leftovers('shop-fix'), []);
   });

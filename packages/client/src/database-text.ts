@@ -31,13 +31,26 @@ export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: 
     ? 'a backup'
     : 'a backup if it changes a copy';
 
+/** The release command changed nothing on a copy of the files, so it did not run on the live ones. */
+export const wasSkipped = (
+  migration: Pick<MigrationAnswer, 'releaseCommand' | 'step' | 'tookMs'> & { readonly database?: unknown },
+): boolean =>
+  migration.releaseCommand === true &&
+  migration.step === 'migrated' &&
+  migration.tookMs === null &&
+  !migration.database;
+
+export const SKIPPED_COMMAND = 'The release command changed nothing on a copy, so Idunn skipped it and its backup.';
+
+type MigrationAnswer = NonNullable<TransactionAnswer['migration']>;
+
 const SHOWN = 4;
 
 const some = (items: readonly string[], separator: string): string =>
   [...items.slice(0, SHOWN), ...(items.length > SHOWN ? ['and more'] : [])].join(separator);
 
 /** What the rehearsal found on its copy of a database, as labelled lines. */
-export function findingRows({ database, overlap }: NonNullable<TransactionAnswer['migration']>): [string, string][] {
+export function findingRows({ database, overlap }: MigrationAnswer): [string, string][] {
   if (database === undefined) return [];
   const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
   const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];

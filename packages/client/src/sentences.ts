@@ -32,6 +32,7 @@ export const SENTENCES = {
   },
   /** `note` of a phase. */
   note: {
+    commandSkipped: /the release command changed nothing on the copy, so it is skipped/,
     notApplicable: /^not-applicable$/,
     retained: /^retained: /,
     nothingLeaves: /^nothing leaves$/,

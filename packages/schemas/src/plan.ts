@@ -85,6 +85,7 @@ export const plan = z.object({
       ),
       everyRelease: z.exactOptional(z.int()),
       releaseCommand: z.exactOptional(z.literal(true)),
+      skipsIfUnchanged: z.exactOptional(z.literal(true)),
       permitsIrreversible: z.boolean(),
       requiresUndo: z.exactOptional(z.literal(true)),
     }),

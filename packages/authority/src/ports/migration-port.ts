@@ -32,6 +32,8 @@ export interface StateChange {
   readonly backupRoot?: string;
   /** The build that serves now, if every release is compared. A rehearsal checks whether it survives the change. */
   readonly incumbent?: { readonly plan: Plan; readonly release: Digest };
+  /** The engine leaves the change out if it does nothing to the copy. The rehearsal then need not try a backup. */
+  readonly isSkippable?: true;
 }
 
 /** A build that answers requests on a copy. Its plan may have no state. */
@@ -88,6 +90,8 @@ export interface MigrationRehearsal {
   readonly programMs?: number;
   /** Set if every release is compared. */
   readonly database?: DatabaseFindings;
+  /** Only for a skippable change, if there are no findings: its programs did nothing to a complete copy. */
+  readonly changedNothing?: true;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
   /** An older agent does not say it. */

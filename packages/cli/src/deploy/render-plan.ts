@@ -225,7 +225,7 @@ function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
     const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
     const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
     if (isStanding && transition.releaseCommand === true)
-      return ['release command', `${backupText(state, true)}, then ${how}`];
+      return ['release command', `${backupText(state, true)}, then ${how}${unlessIdle(transition)}`];
     return [
       'migration',
       `${when}: ${backupText(state, isStanding)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`,
@@ -233,6 +233,9 @@ function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
   });
   return kind === 'fresh-root' ? [...rows, ['new schema', 'data of another schema is set aside']] : rows;
 }
+
+const unlessIdle = (transition: PlanAnswer['transition']): string =>
+  transition?.skipsIfUnchanged ? '; neither if it changes nothing on a copy' : '';
 
 /** What this deployment would do to the current state. */
 export function stateChangeRows(
@@ -246,7 +249,8 @@ export function stateChangeRows(
   const { kind, from, to, migrations } = migration;
   if (kind === 'fresh-root') return [['this time', `the data of ${from} is set aside; ${to} begins empty`]];
   const isCommand = transition?.releaseCommand === true && from === to && migrations.length === 1;
-  if (isCommand) return [['this time', `${backupText(state, true)}, then the release command`]];
+  if (isCommand)
+    return [['this time', `${backupText(state, true)}, then the release command${unlessIdle(transition)}`]];
   const schemas = from === to ? `on ${to}` : `from ${from} to ${to}`;
   return [
     ['this time', `${backupText(state, from === to)}, then ${plural(migrations.length, 'migration')} ${schemas}`],

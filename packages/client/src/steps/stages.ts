@@ -88,7 +88,8 @@ export function advance(
   { phases, wait, outcome }: Known,
   event: EventAnswer | null,
 ): StageHistory {
-  const migrates = before.migrates || migrationRehearsal.test(wait?.what ?? '');
+  const skipsCommand = phases.some(({ note }) => SENTENCES.note.commandSkipped.test(note ?? ''));
+  const migrates = !skipsCommand && (before.migrates || migrationRehearsal.test(wait?.what ?? ''));
   const stages = [...before.stages];
   let { failed } = before;
   const enter = (name: StageName | undefined, atMs: number): void => {

@@ -43,6 +43,16 @@ export async function loginOf({ context: { secrets } }: PreviewDeps, service: st
   return read.ok ? ok({ user: 'preview', password: read.value.toString().trim() }) : read;
 }
 
+/** It depends on the password, so `hasOtherPassword` needs no slow hash. */
+const saltOf = ({ salt }: PreviewRecord, password: string): string =>
+  digest(salt, `${PASSWORD}:${password}`).slice(0, 32);
+
+/** A new password reaches a preview only with its next deployment. */
+export function hasOtherPassword({ context }: PreviewDeps, record: PreviewRecord, password: string): boolean {
+  const hash = context.fleet.last.fleet.bindings.get(record.name)?.binding.route?.password?.hash;
+  return hash !== undefined && !hash.includes(saltOf(record, password));
+}
+
 /** `source` has the keys that choose the commit. Safe to repeat. */
 export async function grant(
   deps: PreviewDeps,
@@ -59,7 +69,7 @@ export async function grant(
   const route = {
     ...addressOf(app.binding, settings),
     names: [host],
-    password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), digest(salt, PASSWORD).slice(0, 32)) },
+    password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), saltOf(record, password)) },
     sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
   };
   const { bindings } = context.fleet.last.fleet;

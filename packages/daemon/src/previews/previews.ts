@@ -1,13 +1,14 @@
 // The previews of all services: their records, their requests one at a time, and the timers that follow branches.
 import type { Preview } from '@idunn/client';
 import { ok, pause, Turns } from '@idunn/kernel';
+import { fleetOn } from '@idunn/release';
 import { targetStatusOf } from '../api/views.ts';
-import { addressOf, previewUrl } from './address.ts';
+import { addressOf, previewUrl, whyCaughtByOther } from './address.ts';
 import type { Previews } from './api.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
-import { loginOf } from './grant.ts';
-import { branchOf, pullOf } from './names.ts';
+import { hasOtherPassword, loginOf, type PreviewedService } from './grant.ts';
+import { branchOf, pullOf, titleOf } from './names.ts';
 import { FOLLOWED_KIND, followedSchema, PREVIEW_KIND, type PreviewRecord, previewSchema } from './record.ts';
 import { RecordCache } from './record-cache.ts';
 import { changePreview, lookAt, type PreviewState, previewsOf } from './requests.ts';
@@ -63,16 +64,27 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     async list(service, after, signal) {
       if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, next.signal]));
       const [seen, production, own] = [version, await productionOf(deps, service), previewsOf(state, service)];
-      const login = own.length === 0 ? null : await loginOf(deps, service);
-      const { reason, remedy } = production.ok ? {} : production.refusal;
+      // The password is deleted with its service, and a new one would open no preview.
+      const found = own.length === 0 || !production.ok ? null : await loginOf(deps, service);
+      const login = found?.ok ? found.value : null;
+      const stale = own.filter((record) => login !== null && hasOtherPassword(deps, record, login.password));
+      const why = production.ok ? whyExposed(deps, production.value, own) : production.refusal;
       return ok({
         schema: 'idunn.previews/v1',
         target: service,
         version: seen,
         max: production.ok ? production.value.settings.max : null,
-        login: login?.ok ? login.value : null,
+        login,
         previews: await Promise.all(own.map((record) => viewOf(state, record))),
-        warnings: production.ok ? (warnings.get(service) ?? []) : [`${reason} ${remedy}`],
+        warnings: [
+          ...new Set([
+            ...(why ? [`${why.reason} ${why.remedy}`] : []),
+            ...((production.ok && warnings.get(service)) || []),
+            ...stale.map(
+              ({ ref }) => `The preview of ${titleOf(ref)} keeps its earlier password until its next deployment.`,
+            ),
+          ]),
+        ],
       });
     },
     stop() {
@@ -82,6 +94,12 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
       for (const withdraw of timers.values()) withdraw();
     },
   };
+}
+
+/** Another service can give up its domain after the previews were made. */
+function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, own: readonly PreviewRecord[]) {
+  const fleet = fleetOn(context.fleet.last.fleet, context.machine.name);
+  return own.length === 0 ? null : whyCaughtByOther(fleet, addressOf(app.binding, settings));
 }
 
 async function viewOf({ context, parts, runner }: PreviewState, record: PreviewRecord): Promise<Preview> {

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { imageLines } from '../dockerfile/write.ts';
+import { onlyMigrates } from '../guess/only-migrates.ts';
 import {
   type AnyProposal,
   type BuildStep,
@@ -153,9 +154,7 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
           ]),
         ].join('\n'),
     proposal.migrations === 'django' ? DJANGO_MIGRATION : null,
-    proposal.releaseCommand === undefined
-      ? null
-      : [RELEASE_COMMAND, ...programLines(proposal.releaseCommand)].join('\n'),
+    proposal.releaseCommand === undefined ? null : releaseCommandText(proposal.releaseCommand),
     ...capabilities.map(({ name, schema: of }) => `[[capability]]\nname = ${quoted(name)}\nschema = ${quoted(of)}`),
   ];
 }
@@ -168,6 +167,11 @@ args = ["migrate", "--noinput"]`;
 
 const RELEASE_COMMAND =
   '# Runs in every deployment: first on a copy of the state, then on the state.\n[release_command]';
+
+const SKIP = '# If it changes nothing on the copy, it does not run on the state.\nskip_if_unchanged = true';
+
+const releaseCommandText = (command: Omit<ProposedProcess, 'id'>): string =>
+  [RELEASE_COMMAND, ...programLines(command), ...(onlyMigrates(command) ? [SKIP] : [])].join('\n');
 
 /**
  * Removes the parts that must not run as root from a recipe that `init` wrote. Used for a check before the program's
@@ -182,7 +186,7 @@ export const withoutMigrations = (recipe: string): string =>
 /** The workers and the release command of a ready image. */
 export const tasksText = ({ processes, releaseCommand }: Proposal): readonly string[] => [
   ...processes.map(processText),
-  ...(releaseCommand ? [[RELEASE_COMMAND, ...programLines(releaseCommand)].join('\n')] : []),
+  ...(releaseCommand ? [releaseCommandText(releaseCommand)] : []),
 ];
 
 const processText = (process: ProposedProcess): string =>

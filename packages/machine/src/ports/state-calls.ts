@@ -78,10 +78,11 @@ const ofChange = (asked: StateChange): CallSubject => ({
 
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
-    args: z.tuple([object(change)]),
+    args: z.tuple([object({ ...change, isSkippable: flag })]),
     answer: outcome(
       object({
         expectedGapMs: z.number(),
+        changedNothing: flag,
         programMs,
         warnings,
         undo,

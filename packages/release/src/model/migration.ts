@@ -15,6 +15,8 @@ export interface TransitionContract {
   readonly everyRelease?: number;
   /** The `everyRelease` migration is the recipe's `[release_command]`. It never runs without a sandbox. */
   readonly releaseCommand?: true;
+  /** If that command changes nothing on the rehearsal's copy, it does not run on the live data. */
+  readonly skipsIfUnchanged?: true;
   readonly permitsIrreversible: boolean;
   /** A reversible migration is refused if Idunn could not undo it. Without this, Idunn warns. */
   readonly requiresUndo?: true;

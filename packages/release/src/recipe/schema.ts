@@ -229,7 +229,9 @@ const migration = job
   });
 
 /** Runs before the service starts in every deployment, as a Procfile's `release:` does. */
-const releaseCommand = migration.omit({ from: true, to: true, reversible: true });
+const releaseCommand = migration
+  .omit({ from: true, to: true, reversible: true })
+  .extend({ skip_if_unchanged: z.boolean().optional() });
 
 const capability = z.strictObject({ name: contractName, schema: contractName, compatible: list(contractName) });
 

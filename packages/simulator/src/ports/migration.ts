@@ -65,10 +65,13 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     });
   };
   return {
-    rehearse: ({ plan, release }) =>
+    rehearse: ({ plan, release, isSkippable }) =>
       life.effect('rehearse-migration', () => {
         const passed = failureOf(plan) !== 'rehearsal';
         world.ledger.note({ kind: 'rehearsed', release, passed });
+        const revision = revisionOf(world.refs.get(plan.source.commit) ?? '');
+        if (passed && isSkippable && shapes[plan.target]?.migration?.changesIn?.includes(revision) === false)
+          return ok({ expectedGapMs: RUN_MS, changedNothing: true });
         return passed
           ? ok({ expectedGapMs: RUN_MS, undo: undoAt('rehearsal', plan) })
           : refused(refusal('migration-failed', 'It failed on the copy.'));

@@ -17,6 +17,8 @@ export interface SimulatedMigration {
   readonly freshRoot?: true;
   /** Builds with the old schema have a migration program that runs for every release, even on an empty state. */
   readonly everyRelease?: true;
+  /** That program is a release command which may be skipped. It changes the copy only in these revisions. */
+  readonly changesIn?: readonly number[];
   /** The migration also accepts the state that a failed run left behind. */
   readonly mends?: true;
   /** Builds of the old schema accept the new one. */
@@ -58,7 +60,8 @@ export function withMigration(plan: Plan, how: SimulatedMigration | undefined): 
     if (how.tolerated) return { ...plan, state: { ...state, accepts: [OLD_SCHEMA, NEW_SCHEMA] } };
     const migrations = [{ ...step, to: OLD_SCHEMA }];
     const transition = { kind: 'migrate', migrations, everyRelease: 0, permitsIrreversible: true } as const;
-    return how.everyRelease ? { ...plan, transition } : plan;
+    const skips = how.changesIn && ({ releaseCommand: true, skipsIfUnchanged: true } as const);
+    return how.everyRelease ? { ...plan, transition: { ...transition, ...skips } } : plan;
   }
   const kind = how.freshRoot ? 'fresh-root' : 'migrate';
   return { ...plan, transition: { kind, migrations: how.freshRoot ? [] : [step], permitsIrreversible: true } };

@@ -25,7 +25,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
-import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
+import { forecast, leftOutNote, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -214,7 +214,8 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
   const drainedMs = yield* drainAhead(e, plan, pause);
   const fenced = fencedMigration(tx);
-  const notes = [replayed?.note, compared, fenced && forecast(fenced), pause && pauseNote(pause), ...undoWarnings(tx)];
+  const ofMigration = leftOutNote(migration) ?? (fenced && forecast(fenced));
+  const notes = [replayed?.note, compared, ofMigration, pause && pauseNote(pause), ...undoWarnings(tx)];
   const note = notes.filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
   const warnings = [...((rehearsed?.ok === true && rehearsed.value.warnings) || []), ...(replayed?.warnings ?? [])];

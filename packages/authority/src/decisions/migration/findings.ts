@@ -15,6 +15,18 @@ export function incumbentOn(e: DeployEvidence, { state }: Plan): Pick<Deployable
   return isSame ? { plan: current.plan, release: current.release } : undefined;
 }
 
+/**
+ * Whether the release command may be left out if it changes nothing on the copy. The live data must be in use and in
+ * order, so that the copy stands for it. An app that embeds Idunn is not started in the rehearsal.
+ */
+export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration): boolean {
+  const { admitted, stranded, cut } = e.target;
+  if (plan.transition?.skipsIfUnchanged !== true || migration.releaseCommand !== true) return false;
+  if (admitted === null || stranded !== null || cut !== undefined || migration.from !== migration.to) return false;
+  const old = planOf(e, admitted.plan).state;
+  return startKindOf(plan) !== 'embedded' && old?.stateId === plan.state?.stateId && old?.root === plan.state?.root;
+}
+
 /** Decides from a rehearsal's findings whether the builds overlap, and whether a backup is due. */
 export function withFindings(
   e: DeployEvidence,

@@ -13,7 +13,7 @@ export function* announce(at: CandidateContext): Fallible {
   const { kind } = tx.request;
   if (!isRegional(plan) || kind === 'arrive' || kind === 'continuity') return;
   if (kind !== 'restart' || e.home?.kind === 'unclaimed') {
-    const migrates = tx.migration === undefined ? {} : ({ migrates: true } as const);
+    const migrates = tx.migration === undefined || tx.migration.skipped ? {} : ({ migrates: true } as const);
     const effect = { kind: 'announce', plan: subject.plan, release: subject.release, ...migrates } as const;
     yield* attempt(e, effect, { what: 'the region to store the release', untilMs });
   }

@@ -202,7 +202,7 @@ export interface EffectShapes extends SiteEffectShapes {
   'read-state': { asks: { plan: Digest }; answers: { state: Plan['state']; rows: Evidence<LeaseRows> } };
   'rehearse-migration': {
     asks: Pick<MigrationAsks, 'subject' | 'from' | 'migrations'> &
-      Explicit & { incumbent?: Pick<Deployable, 'plan' | 'release'> };
+      Explicit & { incumbent?: Pick<Deployable, 'plan' | 'release'>; isSkippable?: true };
     answers: MigrationRehearsal & { tookMs: number };
   };
   'back-up': { asks: MigrationAsks; answers: MigrationBackup };

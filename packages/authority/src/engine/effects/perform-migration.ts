@@ -29,10 +29,11 @@ export async function migration(
   const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
   if (effect.kind === 'rehearse-migration') {
     const begunMs = ports.clock.monotonicMs();
-    const { incumbent: old, explicit } = effect;
+    const { incumbent: old, explicit, isSkippable } = effect;
     const incumbent = old && { plan: withRehearsalTime(await planOf(context, old), explicit), release: old.release };
     const plan = withRehearsalTime(change.plan, explicit);
-    const passed = await port.rehearse({ ...change, plan, ...(incumbent && { incumbent }) }, signal, context.progress);
+    const asked = { ...change, plan, ...(incumbent && { incumbent }), ...(isSkippable && { isSkippable }) };
+    const passed = await port.rehearse(asked, signal, context.progress);
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
   const { id, epoch, keepsSchema, overlap, withoutBackup } = effect;

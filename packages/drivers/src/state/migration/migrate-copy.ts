@@ -7,6 +7,7 @@ import type { RowCounts } from '../copy/copy-orders.ts';
 import { serverFor } from '../store/stores.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
+import { fingerprintOf } from './files-copy.ts';
 import { checkStores } from './stores.ts';
 import type { TaskRun } from './tasks.ts';
 
@@ -29,12 +30,15 @@ export interface CopyRun extends TaskRun {
   readonly copy: OverlaidCopy;
   /** The check of the copy's SQLite databases gave no warning. */
   readonly wasSound: boolean;
+  /** Set if programs that change nothing need no check. If they do change the copy, this tells `wasSound`. */
+  readonly onChange?: () => Promise<Outcome<boolean>>;
 }
 
 export interface CopyMigrated {
   /** With the check of the stores. */
   readonly tookMs: number;
   readonly programMs: number;
+  readonly changedNothing?: true;
   /** Of the SQLite databases, after the programs have run. */
   readonly rows?: RowCounts;
 }
@@ -45,7 +49,7 @@ export async function migrateCopy(
   run: CopyRun,
   signal: AbortSignal,
 ): Promise<Outcome<CopyMigrated>> {
-  const { id, change, wasSound } = run;
+  const { id, change, onChange } = run;
   const copy = run.copy.path;
   const { plan, from: stateSchema } = change;
   // Without its server, the lease port reads the copy's own row, and not the live server's.
@@ -68,7 +72,8 @@ export async function migrateCopy(
   if (!user.ok) return user;
   const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);
-  const beganMs = clock.monotonicMs();
+  const fingerprint = onChange && (await fingerprintOf(copy));
+  let beganMs = clock.monotonicMs();
   let programMs = 0;
   const done = (rows?: RowCounts): Outcome<CopyMigrated> =>
     ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...(rows && { rows }) });
@@ -80,7 +85,13 @@ export async function migrateCopy(
     programMs = clock.monotonicMs() - startedMs;
     if (outcome !== 'succeeded') return await failed(detail);
     if (!traitsOf(plan.state).hasFiles) return done();
-    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound, isCopy: true }, context);
+    if (onChange && fingerprint === (await fingerprintOf(copy)))
+      return ok({ tookMs: 0, programMs, changedNothing: true });
+    const ranMs = clock.monotonicMs() - beganMs;
+    const sound = (await onChange?.()) ?? ok(run.wasSound);
+    if (!sound.ok) return sound;
+    beganMs = clock.monotonicMs() - ranMs;
+    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound: sound.value, isCopy: true }, context);
     return 'broken' in found
       ? await failed(`the migration left the stores unusable: ${found.broken}.`)
       : done(found.rows);

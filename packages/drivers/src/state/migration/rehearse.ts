@@ -6,9 +6,9 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { traitsOf } from '@idunn/release';
 import { backUpFor, prepareFor } from '../backups/before-migration.ts';
+import type { BackupManifest } from '../backups/manifest.ts';
 import { whyImmovable } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/restore.ts';
-import type { RowCounts } from '../copy/copy-orders.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';
 import { serverFor } from '../store/stores.ts';
 import { orWithoutOverlays } from '../trial/fallback.ts';
@@ -30,7 +30,7 @@ export async function rehearseChange(
   change: StateChange,
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
-  const { backup, clock } = deps;
+  const { backup } = deps;
   const { plan, from } = change;
   const { target } = plan;
   const state = stateOf(plan);
@@ -52,32 +52,50 @@ export async function rehearseChange(
     const prepared = await prepareFor(backup, plan, directory, signal);
     return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;
   }
-  const prepared = await prepareFor(backup, plan, directory, signal);
-  if (!prepared.ok) return prepared;
-  const id = `rehearsal-${randomUUID()}`;
+  return rehearseFiles(deps, change, directory, signal);
+}
+
+type TriedBackup = Outcome<{ readonly manifest: BackupManifest; readonly tookMs: number }>;
+
+async function rehearseFiles(
+  deps: MigrationDeps,
+  change: StateChange,
+  preparedIn: string,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup, clock } = deps;
+  const { plan, from } = change;
+  const [state, id] = [stateOf(plan), `rehearsal-${randomUUID()}`];
   const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
-  try {
-    const order = { id, directory: kept, preparedIn: directory, atMs: clock.wallMs(), revision: plan.source.commit };
+  async function tryBackup(): Promise<TriedBackup> {
+    const prepared = await prepareFor(backup, plan, preparedIn, signal);
+    if (!prepared.ok) return prepared;
+    // The copy may be in use under `id`.
+    const names = { id: `${id}-backup`, directory: kept, preparedIn };
+    const order = { ...names, atMs: clock.wallMs(), revision: plan.source.commit };
     const beganMs = clock.monotonicMs();
     const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
     if (!taken.ok) return taken;
-    const backupMs = clock.monotonicMs() - beganMs;
     // A failed migration is undone by a restore.
     const immovable = whyImmovable(state);
     if (immovable !== null) return refused(immovable);
-    const wasSound = taken.value.manifest.warnings === undefined;
-    const trial = { id, log: join(kept, 'migration.log'), wasSound };
+    return ok({ manifest: taken.value.manifest, tookMs: clock.monotonicMs() - beganMs });
+  }
+  try {
+    let taken: Promise<TriedBackup> | undefined;
+    const backUp = (): Promise<TriedBackup> => (taken ??= tryBackup());
+    // A skippable change needs the backup only once it has changed the copy.
+    const first = change.isSkippable ? null : await backUp();
+    if (first?.ok === false) return first;
+    const trial = { id, log: join(kept, 'migration.log'), backUp };
     const isFresh = change.migrations.length === 0;
-    const tried = await orWithoutOverlays(signal, (overlayUse) =>
+    return await orWithoutOverlays(signal, (overlayUse) =>
       onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
-        tryOnCopy(deps, { ...trial, change: owned, copy, rows: taken.value.manifest.rows ?? {} }, signal),
+        tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
       ),
     );
-    if (!tried.ok) return tried;
-    const undo = withFiles(deps, state, taken.value.manifest);
-    return ok({ ...tried.value, undo, expectedGapMs: Math.ceil(backupMs + tried.value.expectedGapMs) });
   } finally {
-    for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+    for (const name of [id, `${id}-backup`, `${id}-files`]) await backup.scratch.end(name);
   }
 }
 
@@ -100,24 +118,37 @@ async function withOutlook(
 
 async function tryOnCopy(
   deps: MigrationDeps,
-  run: CopyRun & { readonly copy: TrialCopy; readonly rows: RowCounts },
+  run: Omit<CopyRun, 'wasSound'> & { readonly copy: TrialCopy; readonly backUp: () => Promise<TriedBackup> },
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
-  const { id, change, copy } = run;
+  const { id, change, copy, backUp } = run;
   const { target, launch, health, rehearsal } = change.plan;
-  const migrated = await migrateCopy(deps, run, signal);
+  const state = stateOf(change.plan);
+  const isSound = async (): Promise<Outcome<boolean>> => {
+    const taken = await backUp();
+    return taken.ok ? ok(taken.value.manifest.warnings === undefined) : taken;
+  };
+  // The real run may change what a copy with warnings lacks.
+  const known = change.isSkippable && copy.warnings.length === 0 ? null : await isSound();
+  if (known?.ok === false) return known;
+  const check = known === null ? { wasSound: false, onChange: isSound } : { wasSound: known.value };
+  const migrated = await migrateCopy(deps, { ...run, ...check }, signal);
   if (!migrated.ok) return migrated;
-  const build = { requestId: id, target, release: change.release, launch, health, state: stateOf(change.plan) };
+  const build = { requestId: id, target, release: change.release, launch, health, state };
   const started =
     rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
   if (!started.ok) return started;
+  const { changedNothing, tookMs, rows } = migrated.value;
+  const taken = changedNothing ? null : await backUp();
+  if (taken?.ok === false) return taken;
   // A copy that warns may have had no rows to begin with.
-  const emptied = emptiedSince(copy.warnings.length === 0 ? run.rows : {}, migrated.value.rows);
+  const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
   const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...started.value.warnings];
   const { programMs } = started.value;
   return ok({
-    expectedGapMs: migrated.value.tookMs + programMs,
+    expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),
     programMs: migrated.value.programMs + programMs,
+    ...(taken === null ? { changedNothing: true } : { undo: withFiles(deps, state, taken.value.manifest) }),
     ...(warnings.length > 0 && { warnings }),
   });
 }

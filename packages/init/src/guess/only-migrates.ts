@@ -1,0 +1,22 @@
+import type { ProposedProcess } from '../model.ts';
+
+/** Each applies the migrations that its table lacks, and does nothing else. */
+const MIGRATORS = [
+  /(?:^|[ /])manage\.py migrate(?: --no-?input)?$/,
+  /(?:^|[ /])(?:rails|rake) db:(?:prepare|migrate)$/,
+  /\bprisma(?:\/build\/index\.js)? migrate deploy$/,
+  /\bknex(?:\/bin\/cli\.js)? migrate:latest(?: --(?:knexfile|env) \S+)*$/,
+  /\bdrizzle-kit(?:\/bin\.cjs)? migrate$/,
+  /(?:^|[ /])alembic upgrade heads?$/,
+  /(?:^|[ /])flask(?: --app \S+)? db upgrade$/,
+];
+
+/**
+ * Whether a release command is a migration tool alone. Then what it does to a copy, it would do to the live data. A
+ * script or an entrypoint may also clear a cache or load rows that depend on the time.
+ */
+export function onlyMigrates({ program, args, usesEntrypoint }: Omit<ProposedProcess, 'id'>): boolean {
+  const words = [...(program.interpreterArgs ?? []), program.module ?? program.path ?? '', ...args];
+  if (usesEntrypoint === true || words.some((word) => typeof word !== 'string' || /[\s&;|]/.test(word))) return false;
+  return MIGRATORS.some((migrator) => migrator.test(words.join(' ')));
+}

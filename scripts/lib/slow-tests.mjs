@@ -1,0 +1,38 @@
+// @ts-check
+// The test files of packages that take more than about five seconds. Together they take twice as long as all the
+// others, so the quick tier leaves them out. The quick tier keeps those of the lease, the gate and the record store,
+// the sweep of a deployment's crash points, and the mutants.
+
+/** @type {(names: Readonly<Record<string, string>>) => string[]} */
+const pathsOf = (names) =>
+  Object.entries(names).flatMap(([folder, some]) => some.split(/\s+/).map((name) => `${folder}/${name}`));
+
+/** Below `packages/simulator`. CI always runs these, because any change to a decision can break them. */
+export const NARROW_SWEEPS = pathsOf({
+  src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
+    rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded`,
+  'src/region': 'seeds sweep',
+  'src/sites': 'sites',
+  'src/trust': 'trust',
+});
+
+/** Below `packages`. CI always runs it, because any change to a record can break it. */
+export const STORED_DATA = ['daemon/src/golden-data'];
+
+/** Below `packages`. CI runs them in its slice, and first where a file beside them has changed. */
+export const SLOW_UNITS = pathsOf({
+  'attendant/src': 'rehearser',
+  'daemon/src/backups': 'fleet-restore',
+  'daemon/src/region': 'packages',
+  'drivers/src/build/bubblewrap': 'runner egress/egress',
+  'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',
+  'drivers/src/build/runner': 'authorized kept-stage sealing second-build sharing step-cache tools',
+  'drivers/src/runtime': 'attendant/attendant observer-link/observer-link',
+  'drivers/src/runtime/process': 'started rehearsal/large-state rehearsal/rehearsal',
+  'drivers/src/state': 'adopt/return-stores copy/copy migration/driver postgres/undo/undo trial/trial',
+  'drivers/src/state/backups': 'findings round-trip parts/backup-in-parts',
+  'ladder/src': 'bundle/bundle data/postgres',
+  'observer/src': 'program',
+  'release/src/audit': 'audit',
+  'replication/src': 'copies/copies copies/deaths file-copies/file-copies',
+});
