@@ -25,6 +25,7 @@ export async function admitDrivers(
   // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
   // deployment waits.
   const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
+  if (inUse.has('container')) inUse.add('container runner');
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {
     const tried = inUse.has(driver) ? undefined : await trial();
     if (tried === undefined || tried.kind === 'usable') continue;

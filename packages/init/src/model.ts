@@ -54,6 +54,7 @@ export interface BuildStep {
   readonly timeoutMs: number;
   /** Paths are relative to the inspected directory. */
   readonly cache?: { readonly inputs: readonly string[]; readonly outputs: readonly string[] };
+  readonly cacheDirectories?: readonly string[];
 }
 
 export interface Store {

@@ -49,6 +49,8 @@ export interface FrameworkSettings {
   };
   /** Directories of the app that it writes and need not keep. */
   readonly scratch?: readonly string[];
+  /** Directories in which its build keeps what speeds up the next one. */
+  readonly buildCaches?: readonly string[];
   /** These stores replace the guessed database. Each needs a `mount`, or a variable that names it. */
   readonly stores?: readonly Store[];
   /** The framework's settings say where its data is, even if that is in no store. No database is guessed then. */

@@ -61,6 +61,7 @@ export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishe
     health: all.find((one) => one.health !== undefined)?.health,
     releaseCommand: all.find((one) => one.releaseCommand !== undefined)?.releaseCommand,
     scratch: [...new Set(all.flatMap((one) => one.scratch ?? []))],
+    buildCaches: all.flatMap((one) => one.buildCaches ?? []),
     stores: all.flatMap((one) => one.stores ?? []),
     knowsState: all.some((one) => one.knowsState === true),
     serves: frameworks.some((one) => one.starts !== undefined),

@@ -32,5 +32,6 @@ export const next: Framework = {
     // Some versions install TypeScript at startup to read the configuration.
     keepsDevelopmentPackages: firstTracked(facts, CONFIGS)?.endsWith('ts') === true,
     scratch: ['.next/cache'],
+    buildCaches: ['.next/cache'],
   }),
 };

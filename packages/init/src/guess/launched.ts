@@ -57,8 +57,10 @@ export function launched(
     ...(built.variables ?? []),
     ...(image?.variables ?? []),
   ];
+  const { buildCaches: cacheDirectories } = settings;
+  const builder = cacheDirectories.length > 0 && steps.findLast(({ id, argv }) => [id, ...argv].includes('build'));
   return {
-    steps,
+    steps: steps.map((step) => (step === builder ? { ...step, cacheDirectories } : step)),
     buildVariables: steps.length === 0 ? {} : { ...(loadsApp && placeholders(facts, settings)), ...buildVariables },
     registries: [...new Set([built, assets, image].flatMap((one) => one?.registries ?? []))],
     artifacts: built.artifacts ?? [{ id: 'app', path: '.', kind: 'directory' }],

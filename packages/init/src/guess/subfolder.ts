@@ -52,5 +52,6 @@ export const liesAtTop = ({ outer }: Facts, path: string): boolean =>
 export function stepIn(folder: string, { cache, ...step }: BuildStep): BuildStep {
   const at = (path: string): string => posix.join(folder, path).replace(/\/$/, '');
   const moved = cache && { cache: { inputs: cache.inputs.map(at), outputs: cache.outputs.map(at) } };
-  return { ...step, cwd: at(step.cwd ?? '.'), ...moved };
+  const kept = step.cacheDirectories && { cacheDirectories: step.cacheDirectories.map(at) };
+  return { ...step, cwd: at(step.cwd ?? '.'), ...moved, ...kept };
 }

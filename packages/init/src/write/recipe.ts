@@ -219,7 +219,10 @@ const becomesText = ({ path, interpreter, module }: Packaged, table: 'service' |
     ...(module === undefined ? [] : [`module = ${quoted(module)}`]),
   ].join('\n');
 
-const stepText = ({ id, stage, argv, cwd = '.', timeoutMs, cache }: BuildStep, prefix: string): string =>
+const stepText = (
+  { id, stage, argv, cwd = '.', timeoutMs, cache, cacheDirectories }: BuildStep,
+  prefix: string,
+): string =>
   [
     ...(stage === 'test' ? ['# A failed step aborts the deployment; the running build is not affected.'] : []),
     '[[step]]',
@@ -229,6 +232,9 @@ const stepText = ({ id, stage, argv, cwd = '.', timeoutMs, cache }: BuildStep, p
     `argv = ${listOf(argv)}`,
     ...(posix.join(prefix, cwd) === '.' ? [] : [`cwd = ${quoted(posix.join(prefix, cwd))}`]),
     `timeout_ms = ${timeoutMs}`,
+    ...(cacheDirectories
+      ? [`cache_directories = ${listOf(cacheDirectories.map((path) => posix.join(prefix, path)))}`]
+      : []),
     ...(cache === undefined
       ? []
       : [

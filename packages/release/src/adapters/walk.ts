@@ -1,8 +1,6 @@
 import { isUtf8 } from 'node:buffer';
-import { lstatSync, readlinkSync, type Stats } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { giveWay } from './give-way.ts';
+import { lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
+import { eachInTurn, giveWay } from './give-way.ts';
 
 export type Walked =
   | { readonly kind: 'file'; readonly path: string; readonly bytes: number; readonly executable: boolean }
@@ -30,16 +28,14 @@ export class TreeTooLarge extends Error {
 export async function walk(root: string, onFile?: FileListener): Promise<readonly Walked[]> {
   const found: Walked[] = [];
   const visit = async (base: string): Promise<void> => {
-    const read = await readdir(join(root, base), { encoding: 'buffer' });
+    const read = readdirSync(`${root}/${base}`, 'buffer');
     const unnamed = read.filter((name) => !isUtf8(name)).map(String);
     const names = read.filter(isUtf8).map(String).toSorted();
     found.push(...unnamed.map((name) => ({ kind: 'other', path: base === '' ? name : `${base}/${name}` }) as const));
     if (found.length + names.length > ENTRIES_LIMIT) throw new TreeTooLarge(root);
     const entries: Walked[] = [];
-    for (const name of names) {
-      await giveWay();
-      entries.push(describe(root, base === '' ? name : `${base}/${name}`, onFile));
-    }
+    await giveWay();
+    await eachInTurn(names, (name) => entries.push(describe(root, base === '' ? name : `${base}/${name}`, onFile)));
     for (const entry of entries) {
       found.push(entry);
       if (entry.kind === 'directory') await visit(entry.path);
@@ -50,9 +46,9 @@ export async function walk(root: string, onFile?: FileListener): Promise<readonl
 }
 
 function describe(root: string, path: string, onFile?: FileListener): Walked {
-  const stat = lstatSync(join(root, path));
+  const stat = lstatSync(`${root}/${path}`);
   if (stat.isDirectory()) return { kind: 'directory', path };
-  if (stat.isSymbolicLink()) return { kind: 'link', path, target: readlinkSync(join(root, path)) };
+  if (stat.isSymbolicLink()) return { kind: 'link', path, target: readlinkSync(`${root}/${path}`) };
   if (!stat.isFile()) return { kind: 'other', path };
   onFile?.(path, stat);
   return { kind: 'file', path, bytes: stat.size, executable: (stat.mode & 0o100) !== 0 };

@@ -1,11 +1,11 @@
-import { lutimesSync } from 'node:fs';
-import { lstat, mkdir, readlink } from 'node:fs/promises';
+import { lutimesSync, mkdirSync } from 'node:fs';
+import { lstat, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
 import { copyOne, unreadAsFalse } from '../adapters/artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';
-import { giveWay } from '../adapters/give-way.ts';
+import { eachInTurn, giveWay } from '../adapters/give-way.ts';
 import type { StageFiles } from '../adapters/stage-files.ts';
 import { type Walked, walk } from '../adapters/walk.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
@@ -80,22 +80,18 @@ export async function copyListing(
   staged?: StageFiles,
 ): Promise<boolean> {
   const { directories, files } = listing;
-  for (const path of new Set([...directories, ...files.map((file) => dirname(file.path))])) {
-    await mkdir(join(to, path), { recursive: true, mode: 0o755 });
-  }
-  const stamp = (path: string): void => lutimesSync(join(to, path), nowMs / 1_000, nowMs / 1_000);
+  const all = new Set([...directories, ...files.map((file) => dirname(file.path))]);
+  await eachInTurn(all, (path) => mkdirSync(`${to}/${path}`, { recursive: true, mode: 0o755 }));
+  const stamp = (path: string): void => lutimesSync(`${to}/${path}`, nowMs / 1_000, nowMs / 1_000);
   let isWhole = true;
   await atOnce(FILES_AT_ONCE, files, async (file) => {
-    const at = join(to, file.path);
+    const at = `${to}/${file.path}`;
     if (staged?.hasSpare(file) === true) await giveWay();
     if (staged?.moves(file, at) || (await copyOne(join(from, file.path), at, file, 'writable').catch(unreadAsFalse))) {
       stamp(file.path);
       staged?.note(file, at);
     } else isWhole = false;
   });
-  for (const path of directories) {
-    await giveWay();
-    stamp(path);
-  }
+  await eachInTurn(directories, stamp);
   return isWhole;
 }

@@ -4,10 +4,11 @@ import { digestJson } from '@idunn/kernel';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
 import { diskErrorAsNull, isFull } from '../adapters/kept-stages.ts';
 import { TreeTooLarge, walk } from '../adapters/walk.ts';
+import type { PlannedStep } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { obstacleAbove } from './listing.ts';
+import { obstacleAbove, outermost } from './listing.ts';
 
 /** Only these parts of a step's home are kept, so no setting, login or installed program reaches the next build. */
 const CACHES = [
@@ -25,6 +26,8 @@ const CACHES = [
   '.cargo/registry',
   '.cargo/git',
 ];
+/** Holds the `cacheDirectories` of each step. */
+const OF_STEPS = 'steps';
 const TARGET_LIMIT_BYTES = 2 * 1_024 ** 3;
 
 export const toolCacheDirectory = (cache: string, target: string): string => join(cache, 'tool-caches', target);
@@ -35,7 +38,7 @@ const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): string =>
 
 export type ToolCaches = ReturnType<typeof createToolCaches>;
 
-/** Moves the caches of package tools into a step's home and out again. That needs no mount, so any runner has them. */
+/** Moves the caches of tools into a step's home or tree, and out again. That needs no mount, so any runner has them. */
 export function createToolCaches(cache: string, stages: string) {
   const keptFor = (plan: AnyPlan): string => join(toolCacheDirectory(cache, plan.target), scopeOf(plan));
 
@@ -43,7 +46,7 @@ export function createToolCaches(cache: string, stages: string) {
     const [directory, kept] = [toolCacheDirectory(cache, plan.target), keptFor(plan)];
     for (const name of await readdir(directory)) if (name !== scopeOf(plan)) await removeTree(join(directory, name));
     let leftBytes = (await isFull(cache)) ? 0 : TARGET_LIMIT_BYTES;
-    for (const path of CACHES) {
+    for (const path of [...CACHES, OF_STEPS]) {
       const bytes = await bytesIn(join(kept, path));
       if (bytes <= leftBytes) leftBytes -= bytes;
       else await removeTree(join(kept, path));
@@ -51,11 +54,18 @@ export function createToolCaches(cache: string, stages: string) {
   }
 
   return {
-    async lend<T>(plan: AnyPlan, stage: StageId, step: () => Promise<T>): Promise<T> {
-      const { home } = stagePaths(stages, stage);
-      for (const path of CACHES) await move(keptFor(plan), home, path).catch(diskErrorAsNull);
-      const ran = await step();
-      for (const path of CACHES) await move(home, keptFor(plan), path).catch(diskErrorAsNull);
+    async lend<T>(plan: AnyPlan, stage: StageId, run: () => Promise<T>, step?: PlannedStep): Promise<T> {
+      const { home, tree } = stagePaths(stages, stage);
+      const lent = CACHES.map((path) => ({ kept: keptFor(plan), at: home, path }));
+      for (const path of outermost(step?.cacheDirectories ?? [])) {
+        // What the source or an earlier step has put there belongs to the release.
+        if ((await obstacleAbove(tree, path)) === null && (await lstat(join(tree, path)).catch(absentAsNull)) === null)
+          lent.push({ kept: join(keptFor(plan), OF_STEPS, step?.id ?? ''), at: tree, path });
+      }
+      await mkdir(keptFor(plan), { recursive: true, mode: 0o700 }).catch(diskErrorAsNull);
+      for (const { kept, at, path } of lent) await move(kept, at, path).catch(diskErrorAsNull);
+      const ran = await run();
+      for (const { kept, at, path } of lent) await move(at, kept, path).catch(diskErrorAsNull);
       return ran;
     },
     /** A cache that exceeds the limit is dropped whole, because a tool may not cope with a part of it. */
@@ -69,7 +79,7 @@ export function createToolCaches(cache: string, stages: string) {
 async function move(from: string, to: string, path: string): Promise<void> {
   if ((await lstat(join(from, path)).catch(absentAsNull))?.isDirectory() !== true) return;
   if (((await obstacleAbove(from, path)) ?? (await obstacleAbove(to, path))) !== null) return;
-  await mkdir(dirname(join(to, path)), { recursive: true, mode: 0o700 });
+  await mkdir(dirname(join(to, path)), { recursive: true, mode: 0o755 });
   await rename(join(from, path), join(to, path));
 }
 

@@ -266,6 +266,7 @@ function compileStep(step: Recipe['step'][number], { retention }: Binding): Plan
     timeoutMs: step.timeout_ms,
     outputLimitBytes: step.output_limit_bytes,
     ...(step.cache === undefined || limitBytes === 0 ? {} : { cache: { ...step.cache, limitBytes } }),
+    ...(step.cache_directories && { cacheDirectories: step.cache_directories }),
   };
 }
 

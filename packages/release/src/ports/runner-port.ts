@@ -18,6 +18,8 @@ export interface RunRequest {
   readonly serviceUser?: number | undefined;
   /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
   readonly changeOwner?: ChangeOwner | undefined;
+  /** The step before it ran as the same user, and Idunn has added nothing to the tree since. */
+  readonly ownsTree?: boolean | undefined;
 }
 
 export interface RunReport {

@@ -46,6 +46,7 @@ const step = z.strictObject({
   timeout_ms: durationMs(6 * HOUR_MS).default(600_000),
   output_limit_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
   cache: z.strictObject({ inputs: paths, outputs: paths.min(1) }).optional(),
+  cache_directories: paths.min(1).optional(),
 });
 
 const externalInput = z.strictObject({

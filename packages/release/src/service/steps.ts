@@ -39,6 +39,8 @@ export async function runSteps(
   if (plan.steps.length > 0) await ports.stages.spoil(stage);
   let stepsMs = 0;
   let hasRun = false;
+  /** The profile whose user has made every change to the tree since it got it. */
+  let owner: string | null = null;
   const contacted: Record<string, readonly string[]> = {};
   const reused: Record<string, Digest> = {};
   const images: string[] = [];
@@ -55,8 +57,10 @@ export async function runSteps(
         const files = ports.keptStages?.filesOf(where);
         const { cacheClearedBy, previewOf } = plan;
         const ofPlan = { cacheClearedBy, previewOf, serviceUser: plan.launch?.identity?.users[0].uid };
-        const start = () => ports.runner.run({ ...request, ...ofPlan, changeOwner: files?.changeOwner }, signal, say);
-        const ran = await (ports.toolCaches?.lend(plan, where, start) ?? start());
+        const ownsTree = owner === step.profile && step.cache === undefined && step.cacheDirectories === undefined;
+        const ofTree = { changeOwner: files?.changeOwner, ownsTree };
+        const start = () => ports.runner.run({ ...request, ...ofPlan, ...ofTree }, signal, say);
+        const ran = await (ports.toolCaches?.lend(plan, where, start, step) ?? start());
         hasRun = true;
         files?.forgetNewest();
         return ran;
@@ -71,6 +75,7 @@ export async function runSteps(
               { runIn, progress, signal },
             );
       if (!run.ok) return run;
+      owner = cache === undefined && step.dockerfile === undefined ? step.profile : null;
       if ('reused' in run.value) {
         reused[step.id] = run.value.reused;
         continue;

@@ -108,6 +108,8 @@ export const step = z.object({
   outputLimitBytes: z.number(),
   /** If omitted, the step runs in every build. */
   cache: z.exactOptional(stepCaching),
+  /** Directories of the tree that the step finds as its last run left them. No other step or release has them. */
+  cacheDirectories: z.exactOptional(z.array(z.string())),
   /** If set, the step builds this Dockerfile, and `argv` is only a description. */
   dockerfile: z.exactOptional(dockerfileBuild),
 });

@@ -4,6 +4,8 @@ import { giveWay, type RunRequest } from '@idunn/release';
 import { STEP_USER } from '../../system/sandbox/places.ts';
 import type { StepUser } from '../runner/step-user.ts';
 
+/** A tool's cache begins at most this deep, as in `.local/share/pnpm/store`. */
+const CACHE_DEPTH = 4;
 const SLASH = Buffer.from('/');
 
 type ChangeOwner = NonNullable<RunRequest['changeOwner']>;
@@ -21,11 +23,17 @@ export async function giveToSteps(
   await give(Buffer.from(path), user, change);
 }
 
-async function give(path: Buffer, user: StepUser, change: ChangeOwner): Promise<void> {
+/** Idunn adds only whole caches to a home, and the directories above them. A step of the same user has made the rest. */
+export const giveHome = (path: string, user: StepUser = STEP_USER): Promise<void> =>
+  give(Buffer.from(path), user, changeOwner, CACHE_DEPTH);
+
+/** Below `depth`, a directory that the user owns is not entered. */
+async function give(path: Buffer, user: StepUser, change: ChangeOwner, depth = Infinity): Promise<void> {
   await giveWay();
   const found = lstatSync(path);
-  if (found.isDirectory()) {
-    for (const name of readdirSync(path, 'buffer')) await give(Buffer.concat([path, SLASH, name]), user, change);
+  if (found.isDirectory() && (depth > 0 || found.uid !== user.uid)) {
+    for (const name of readdirSync(path, 'buffer'))
+      await give(Buffer.concat([path, SLASH, name]), user, change, depth - 1);
   }
   // Skip hard links, which would also change the owner of a file elsewhere on the disk. A checkout creates none.
   if (found.uid !== user.uid && (found.isDirectory() || found.nlink === 1)) {

@@ -1,7 +1,7 @@
 import type { ConfinedGrant, StepLimits } from '@idunn/release';
 import { PLACES, STEP_USER } from '../../system/sandbox/places.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
-import { giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
+import { giveHome, giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
 import type { StepContext } from './confinement.ts';
 import { stepEnvironment } from './environment.ts';
 
@@ -23,7 +23,8 @@ export const environmentInside = ({ grant, request }: StepContext<ConfinedGrant>
 
 /** For a root daemon: makes the steps' user the owner of its directories, and lets it read the inputs. */
 export async function giveStage({ tree, paths, request }: StepContext<ConfinedGrant>): Promise<void> {
-  await giveToSteps(tree, STEP_USER, request.changeOwner);
-  for (const part of [paths.home, paths.temporary]) await giveToSteps(part);
+  if (request.ownsTree !== true) await giveToSteps(tree, STEP_USER, request.changeOwner);
+  await giveHome(paths.home);
+  await giveToSteps(paths.temporary);
   await showToSteps(paths.inputs);
 }

@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { HostNativeGrant } from '@idunn/release';
 import { isClosed } from '../../system/user/modes.ts';
 import { userWords } from '../../system/user/setpriv.ts';
-import { giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
+import { giveHome, giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
 import { type Opening, openingWords } from '../git/opening.ts';
 import type { StepContext } from './confinement.ts';
 import type { StepUser } from './step-user.ts';
@@ -28,8 +28,9 @@ export async function letIn(
 ): Promise<Outcome<readonly string[]>> {
   const stages = dirname(paths.root);
   for (const path of [dirname(stages), stages, paths.root]) await letThrough(path);
-  await giveToSteps(tree, user, request.changeOwner);
-  for (const part of [paths.home, paths.temporary]) await giveToSteps(part, user);
+  if (request.ownsTree !== true) await giveToSteps(tree, user, request.changeOwner);
+  await giveHome(paths.home, user);
+  await giveToSteps(paths.temporary, user);
   await showToSteps(paths.inputs);
   const programs = [program, ...Object.values(grant.allowedPrograms)];
   const searched = (grant.environment['PATH'] ?? '').split(delimiter).filter((path) => path.startsWith('/'));

@@ -24,6 +24,7 @@ export class ContainerEngine {
   readonly #socket: () => string;
   /** By socket. Podman takes long to answer `/info`, and a restart should not wait for it. */
   readonly #security = new Map<string, EngineSecurity>();
+  readonly #stores = new Map<string, string | null>();
 
   /** A function is evaluated for each call. */
   constructor(socket: string | (() => string)) {
@@ -61,8 +62,10 @@ export class ContainerEngine {
 
   /** Where the engine keeps its images; `null` if it does not say. */
   async storeDirectory(): Promise<string | null> {
-    const info = await this.#read({ method: 'GET', path: '/info' }, storeSchema);
-    return info.ok ? info.value.DockerRootDir : null;
+    const { socket } = this;
+    const info = this.#stores.has(socket) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
+    if (info?.ok) this.#stores.set(socket, info.value.DockerRootDir);
+    return this.#stores.get(socket) ?? null;
   }
 
   /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */

@@ -33,7 +33,7 @@ export async function tryContainers(socket: string, owner = ''): Promise<DriverT
   const engine = new ContainerEngine(socket);
   const described = await engine.describe();
   if (!described.ok) return failed(described.refusal);
-  const security = await engine.security();
+  const security = await engine.knownSecurity();
   if (!security.ok) return failed(security.refusal);
   const limits = [
     ...(security.value.hasSelinux ? [UNLABELLED] : []),
