@@ -64,7 +64,6 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     async list(service, after, signal) {
       if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, next.signal]));
       const [seen, production, own] = [version, await productionOf(deps, service), previewsOf(state, service)];
-      // The password is deleted with its service, and a new one would open no preview.
       const found = own.length === 0 || !production.ok ? null : await loginOf(deps, service);
       const login = found?.ok ? found.value : null;
       const stale = own.filter((record) => login !== null && hasOtherPassword(deps, record, login.password));
@@ -74,7 +73,8 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
         target: service,
         version: seen,
         max: production.ok ? production.value.settings.max : null,
-        login,
+        // A new password, as after the service's removal, may open no preview yet.
+        login: stale.length < own.length ? login : null,
         previews: await Promise.all(own.map((record) => viewOf(state, record))),
         warnings: [
           ...new Set([

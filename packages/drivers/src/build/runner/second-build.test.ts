@@ -19,14 +19,14 @@ health = { kind = "idunn" }
 `;
 const BUILD = `const fs = require('node:fs'); fs.writeFileSync('run', crypto.randomUUID());`;
 
-async function app(context: TestContext, script = '') {
+async function app(context: TestContext, script = '', own = RECIPE) {
   const work = await temporary(context);
   const { repository, first } = await appRepository(join(work, 'origin'));
   await repository.write('build.cjs', BUILD + script);
   const { release, fleet } = await bench(context, { bindings: { app: bindingText(repository.path, first) } });
   let commits = 0;
   async function build(files: Readonly<Record<string, string>> = {}, choices: BuildChoices = {}) {
-    const recipe = `${RECIPE}# ${commits++}\n`;
+    const recipe = `${own}# ${commits++}\n`;
     for (const [path, content] of Object.entries({ [RECIPE_PATH]: recipe, ...files })) {
       await repository.write(path, content);
     }
@@ -90,4 +90,21 @@ test('I11: a link in the home moves nothing from elsewhere', async (t) => {
   await writeFile(join(work, 'other/repository/file'), '');
   await build({ aim: join(work, 'other') });
   assert.deepEqual(await readdir(join(work, 'other/repository')), ['file']);
+});
+
+test('a step finds its cache directories again, and no release has them', async (t) => {
+  const { build } = await app(
+    t,
+    `fs.mkdirSync('out/cache', { recursive: true });
+    fs.appendFileSync('out/cache/runs', 'x');
+    fs.copyFileSync('out/cache/runs', 'out/seen');`,
+    RECIPE.replace('"build.cjs"]', '$&, cache_directories = ["out/cache"]'),
+  );
+  await build({ 'server.js': '// 1' });
+  const second = await build({ 'server.js': '// 2' });
+  assert.equal(await second.read('out/seen'), 'xx');
+  assert.ok(!existsSync(join(second.directory, 'app/out/cache')));
+  assert.equal(await (await build({ 'server.js': '// 3' }, { clearCache: 'tx-1' })).read('out/seen'), 'x');
+  const committed = await build({ 'out/cache/runs': 'own' }, { clearCache: 'tx-1' });
+  assert.equal(await committed.read('out/cache/runs'), 'ownx', 'a directory of the source stays in the release');
 });
