@@ -2,9 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NO_RELEASE, RELEASE, releasedRouter } from '../../tests/e2e/lib/released.ts';
 import { pairVersions } from '../deploy/pairs.ts';
+import { BASELINE } from '../lib/baseline.ts';
 import type { Figure, Outcome } from '../lib/benchmark.ts';
 import { resultOf } from '../lib/result.ts';
 import { tablesOf } from '../lib/tables.ts';
@@ -14,6 +16,14 @@ import { isInstalled, lack, ON_LOAD_CORE, residentMib, run } from './programs.ts
 import { floor, haproxy, haproxyDriver, idunn, kamalProxy, nginx, nginxDriver, type Starter } from './proxies.ts';
 import { startServices } from './services.ts';
 
+/** What is built, as it is installed: the reader of TypeScript takes memory of its own. */
+async function routerOf(checkout: string): Promise<Starter> {
+  const built = pathToFileURL(join(checkout, 'packages/router/dist/program.js')).href;
+  const { routerProgram } = (await import(built)) as { routerProgram: () => readonly string[] };
+  return idunn(routerProgram);
+}
+
+const OTHER = BASELINE === null ? {} : { [BASELINE.commit]: await routerOf(BASELINE.checkout) };
 const PEERS: Readonly<Record<string, Starter>> = {
   nginx,
   'nginx-driver': nginxDriver,
@@ -22,6 +32,7 @@ const PEERS: Readonly<Record<string, Starter>> = {
   'kamal-proxy': kamalProxy,
   floor,
   [RELEASE]: idunn(releasedRouter),
+  ...OTHER,
 };
 const PARTS = [...Object.keys(LOADS), 'switch'];
 const USAGE = `Measures the router beside its peers. Needs root and two cores.
@@ -38,7 +49,7 @@ function readOptions(): { loads: string[]; peers: string[]; rounds: number; json
     const { values } = parseArgs({
       options: {
         loads: { type: 'string', default: PARTS.join() },
-        peers: { type: 'string', default: 'nginx,haproxy,kamal-proxy,floor' },
+        peers: { type: 'string', default: ['nginx,haproxy,kamal-proxy,floor', ...Object.keys(OTHER)].join() },
         rounds: { type: 'string', default: '3' },
         unpinned: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
@@ -70,21 +81,21 @@ function runInNamespaces(): never {
   process.exit(status ?? 1);
 }
 
-const RUN_ON_NODE = ['Idunn', 'floor', RELEASE];
+const RUN_ON_NODE = ['Idunn', 'floor', RELEASE, ...Object.keys(OTHER)];
 
 /** Why this peer cannot take part, if so. */
 function lackOf(peer: string): string | false {
   if (peer === RELEASE) return NO_RELEASE;
-  return peer !== 'floor' && !isInstalled(peer.replace('-driver', '')) && 'it is not on the PATH';
+  return !RUN_ON_NODE.includes(peer) && !isInstalled(peer.replace('-driver', '')) && 'it is not on the PATH';
 }
 
 async function startProxies(peers: readonly string[]): Promise<readonly Contender[]> {
-  // What is built, as it is installed: the reader of TypeScript takes memory of its own.
-  const built = new URL('../../packages/router/dist/program.js', import.meta.url).href;
-  const { routerProgram } = (await import(built)) as { routerProgram: () => readonly string[] };
   const chosen = Object.entries(PEERS).filter(([name]) => peers.includes(name));
   // nginx comes first, so that each ratio is a multiple of nginx.
-  const order = chosen.toSpliced(peers.includes('nginx') ? 1 : 0, 0, ['Idunn', idunn(routerProgram)]);
+  const order = chosen.toSpliced(peers.includes('nginx') ? 1 : 0, 0, [
+    'Idunn',
+    await routerOf(join(import.meta.dirname, '../..')),
+  ]);
   const all: Contender[] = [];
   for (const [name, starter] of order) {
     const port = 8_000 + 10 * all.length;

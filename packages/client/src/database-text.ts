@@ -31,18 +31,7 @@ export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: 
     ? 'a backup'
     : 'a backup if it changes a copy';
 
-/** The release command changed nothing on a copy of the files, so it did not run on the live ones. */
-export const wasSkipped = (
-  migration: Pick<MigrationAnswer, 'releaseCommand' | 'step' | 'tookMs'> & { readonly database?: unknown },
-): boolean =>
-  migration.releaseCommand === true &&
-  migration.step === 'migrated' &&
-  migration.tookMs === null &&
-  !migration.database;
-
 export const SKIPPED_COMMAND = 'The release command changed nothing on a copy, so Idunn skipped it and its backup.';
-
-type MigrationAnswer = NonNullable<TransactionAnswer['migration']>;
 
 const SHOWN = 4;
 
@@ -50,14 +39,18 @@ const some = (items: readonly string[], separator: string): string =>
   [...items.slice(0, SHOWN), ...(items.length > SHOWN ? ['and more'] : [])].join(separator);
 
 /** What the rehearsal found on its copy of a database, as labelled lines. */
-export function findingRows({ database, overlap }: MigrationAnswer): [string, string][] {
+export function findingRows(migration: NonNullable<TransactionAnswer['migration']>): [string, string][] {
+  const { database, overlap, commandSkipped } = migration;
   if (database === undefined) return [];
   const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
   const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];
   const stops: [string, string][] =
     breaksOld.length > 0 ? [['old version', `must stop first: ${some(breaksOld, '; ')}`]] : [];
   if (!changesState && database.breaksOld.length === 0)
-    return [['migration', 'changed nothing on a copy of the database'], ...stops];
+    return [
+      ['migration', `changed nothing on a copy of the database${commandSkipped ? ', and was skipped' : ''}`],
+      ...stops,
+    ];
   const without = leftOut.length === 0 ? '' : `, without the rows of ${some(leftOut, ', ')}`;
   const rows: [string, string][] = [
     ['copy', `${bytes(copiedBytes)} in ${duration(copyMs)}${without}`],

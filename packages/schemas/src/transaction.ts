@@ -10,6 +10,8 @@ export const migrationAnswer = z.object({
   reversible: z.boolean(),
   /** Only the recipe's release command runs. */
   releaseCommand: z.exactOptional(z.literal(true)),
+  /** That command changed nothing on the copy, so it did not run on the live data. */
+  commandSkipped: z.exactOptional(z.literal(true)),
   step: z.string(),
   expectedGapMs: z.number().nullable(),
   tookMs: z.number().nullable(),

@@ -61,6 +61,8 @@ export const migrationViewSchema = z.strictObject({
   reversible: z.boolean(),
   /** Only the recipe's release command runs. */
   releaseCommand: z.literal(true).exactOptional(),
+  /** That command changed nothing on the copy, so it does not run on the live data. */
+  commandSkipped: z.literal(true).exactOptional(),
   /** The last completed step. `proven`: the candidate was Ready, and may have had traffic. */
   step: z.enum(['planned', 'rehearsed', 'backed-up', 'ran', 'migrated', 'proven', 'restored']),
   expectedGapMs: z.number().nullable(),
@@ -105,7 +107,8 @@ export function migrationView(migration: Migration | undefined): { readonly migr
   const { kind, from, to, reversible, step, expectedGapMs, tookMs, earlier, database, overlap } = migration;
   // A backup of a half-migrated state is useless for recovery, so show the earlier backup.
   const backup = earlier?.whole === false ? earlier.backup : migration.backup;
-  const command = migration.releaseCommand === true ? ({ releaseCommand: true } as const) : {};
+  const { releaseCommand, commandSkipped } = migration;
+  const command = { ...(releaseCommand && { releaseCommand }), ...(commandSkipped && { commandSkipped }) };
   const findings = { ...(database && { database }), ...(overlap && { overlap }) };
   return { migration: { kind, from, to, reversible, ...command, step, expectedGapMs, tookMs, backup, ...findings } };
 }

@@ -1,5 +1,5 @@
 import type { OutcomeEvent } from '@idunn/client';
-import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA, wasSkipped } from '@idunn/client/database-words';
+import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { duration } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 
@@ -12,7 +12,7 @@ function changeOf({ kind, from, to, releaseCommand }: Migration): string {
 
 /** A migration in one line, for `status` and `inspect`. */
 export function migrationText(migration: Migration): string {
-  if (wasSkipped(migration)) return 'the release command changed nothing on a copy, and was skipped';
+  if (migration.commandSkipped) return 'the release command changed nothing on a copy, and was skipped';
   const { step, reversible, expectedGapMs, tookMs, backup } = migration;
   const parts = [
     reversible ? step : `${step}, irreversible`,
@@ -42,7 +42,7 @@ function databaseLines(migration: Migration): string[] {
 }
 
 function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {
-  if (wasSkipped(migration)) return [SKIPPED_COMMAND];
+  if (migration.commandSkipped) return [SKIPPED_COMMAND];
   const { kind, from, to, step, backup } = migration;
   const before = `the state before is in ${backup}`;
   const isCommand = migration.releaseCommand === true;

@@ -1,5 +1,5 @@
 import type { EventAnswer, TransactionAnswer } from '@idunn/schemas';
-import { findingRows, SKIPPED_COMMAND, wasSkipped } from '../database-text.ts';
+import { findingRows, SKIPPED_COMMAND } from '../database-text.ts';
 import { SENTENCES } from '../format.ts';
 import { advance, isNotable, NO_STAGE_HISTORY, passedStages, type StageName } from './stages.ts';
 import { failedRequestLines, notesOf, replayIn, waitedText, wentWell } from './step-text.ts';
@@ -64,7 +64,7 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentS
   const replay = replayIn(phases.map(({ note }) => note));
   if (name === 'try on a copy' && migration?.database)
     return { facts: findingRows(migration).map((row) => row.join(': ')) };
-  if (name === 'try on a copy' && migration && wasSkipped(migration)) return { facts: [SKIPPED_COMMAND] };
+  if (name === 'try on a copy' && migration?.commandSkipped) return { facts: [SKIPPED_COMMAND] };
   if (name === 'try on a copy' && migration?.kind !== 'fresh-root')
     return { facts: [migration ? 'ran the migration on a copy of the data' : 'started on a copy of the data'] };
   if (name === 'real requests' && replay)

@@ -1,5 +1,5 @@
 import type { EngineApi } from '@idunn/authority';
-import { type MigrationEffect, wasSkipped } from '@idunn/client/database-words';
+import type { MigrationEffect } from '@idunn/client/database-words';
 
 /** What the rehearsal of a deployment found. `null` if the deployment changes no schema, or is no longer kept. */
 export async function migrationOf(
@@ -8,7 +8,7 @@ export async function migrationOf(
 ): Promise<MigrationEffect | null> {
   const view = await parts.engine.transaction(transaction);
   const migration = view?.result?.migration ?? view?.migration;
-  if (migration === undefined || wasSkipped(migration)) return null;
+  if (migration === undefined || migration.commandSkipped) return null;
   const { from, to, step, database, overlap, expectedGapMs } = migration;
   const breaks = (database?.breaksOld.length ?? 0) > 0;
   // Only in a database server, or with shared writers, does Idunn see whether a release command has changed the schema.

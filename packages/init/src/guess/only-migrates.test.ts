@@ -21,6 +21,8 @@ test('a migration tool alone may be skipped', () => {
 test('a command that may do more always runs', () => {
   for (const one of [
     command('release.sh'),
+    command('release.sh', 'python', 'manage.py', 'migrate'),
+    command(null, 'bin/docker-entrypoint', 'bin/rails', 'db:prepare'),
     command('bin/rails', 'db:migrate', 'db:seed'),
     command('bin/rails', 'cache:clear', 'db:migrate'),
     command(null, 'sh', '-c', 'python manage.py clearsessions && python manage.py migrate'),

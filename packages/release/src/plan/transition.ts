@@ -84,8 +84,9 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   });
   const everyRelease = asked.findIndex(({ from }) => from === undefined);
   const standing = everyRelease === -1 ? {} : { everyRelease };
-  // The backup is a step of the command's run.
-  const skips = recipe.release_command?.skip_if_unchanged === true && !backsUp && ({ skipsIfUnchanged: true } as const);
+  // The backup is a step of the command's run. MySQL's comparison misses some changes, such as that of ON DELETE.
+  const maySkip = recipe.release_command?.skip_if_unchanged === true && !backsUp && binding.state.mysql === undefined;
+  const skips = maySkip && ({ skipsIfUnchanged: true } as const);
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true, ...skips } as const);
   const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};
   return { transition: { kind, migrations, ...standing, ...command, ...undo, permitsIrreversible: cut === 'permit' } };

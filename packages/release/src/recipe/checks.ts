@@ -5,6 +5,7 @@ import type { Sections } from '../configuration/sections.ts';
 import { slotsOf, type TemplatePart } from '../configuration/slots.ts';
 import { isLoginSlot } from '../model/login.ts';
 import { isServerKind } from '../model/traits.ts';
+import { isWithin } from '../source/tree-path.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';
 import { checkImage } from './check-image.ts';
@@ -34,6 +35,7 @@ export function checkRecipe(document: Document, recipe: Sections<RecipeShape>): 
     ...checkProduct(document, recipe),
     ...checkRunners(document, recipe),
     ...checkSteps(document, recipe),
+    ...checkCacheDirectories(document, recipe),
     ...checkService(document, recipe),
     ...checkImage(document, recipe),
     ...checkWritable(document, recipe),
@@ -240,4 +242,17 @@ export function slotNeeds(
     default:
       return null;
   }
+}
+
+/** Idunn takes a cache directory out of the tree after its step, so the build's product must lie elsewhere. */
+function checkCacheDirectories(document: Document, { step = [], artifact = [] }: Sections<RecipeShape>): ConfigFault[] {
+  return step.flatMap(({ cache_directories: directories = [], cache }, index) => {
+    const products = [...artifact.map(({ path }) => path), ...(cache?.outputs ?? [])];
+    return directories.flatMap((directory) => {
+      const lost = products.find((path) => isWithin(path, directory));
+      if (lost === undefined) return [];
+      const message = `cache_directories would keep ${lost} out of the release: name only a tool's cache, not ${directory}`;
+      return faultAt(document, ['step', index, 'cache_directories'], 'invalid-value', message);
+    });
+  });
 }

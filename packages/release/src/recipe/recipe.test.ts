@@ -131,3 +131,10 @@ test('the digest is over the exact bytes', () => {
   assert.deepEqual(one.recipe, other.recipe);
   assert.notEqual(one.digest, other.digest);
 });
+
+test('a cache directory may not hold an artifact', () => {
+  const artifact = recipe(example).recipe.artifact[0]?.path;
+  const keeping = (path = ''): string => example.replace('[[step]]\n', `$&cache_directories = ["${path}"]\n`);
+  assert.match(faults(keeping(artifact)).join(), /would keep \S+ out of the release/);
+  assert.deepEqual(recipe(keeping(`${artifact}/cache`)).recipe.step[0]?.cache_directories, [`${artifact}/cache`]);
+});

@@ -44,6 +44,7 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
     const step = place === transition.everyRelease ? 'In every deployment' : `${one.from.join(' or ')} → ${one.to}`;
     const backup = backupText(state, from === to);
     const how = `${backup}, then ${one.run === null ? 'the service migrates by itself' : 'the migration command'}`;
-    return { text: `${step}: ${how}.`, isIrreversible: !one.reversible };
+    const unless = place === transition.everyRelease && transition.skipsIfUnchanged ? ', if that changes a copy' : '';
+    return { text: `${step}: ${how}${unless}.`, isIrreversible: !one.reversible };
   });
 }

@@ -82,7 +82,7 @@ function LastGap({ target }: { readonly target: string }) {
   for (const { kind, body, at } of history.ok ? history.value.entries : []) {
     if (kind !== 'transaction.outcome') continue;
     const { writeGapMs, durationMs, migration } = body as unknown as TransactionResultAnswer;
-    if (writeGapMs === null || writeGapMs > durationMs || migration !== undefined) continue;
+    if (writeGapMs === null || writeGapMs > durationMs || (migration && !migration.commandSkipped)) continue;
     return (
       <>
         The last pause was <Duration ms={writeGapMs} />, <Ago at={at} />.

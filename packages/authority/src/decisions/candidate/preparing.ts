@@ -25,7 +25,7 @@ import { withCandidate } from '../checks/retention.ts';
 import { isGated } from '../checks/strategy.ts';
 import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { foreignRow } from '../migration/cut.ts';
-import { forecast, leftOutNote, planMigration, rehearseMigration } from '../migration/preparing.ts';
+import { forecast, planMigration, rehearseMigration } from '../migration/preparing.ts';
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -44,6 +44,8 @@ import { replayRequests } from './replaying.ts';
 const UNCHANGED_REPORT_MS = 5_000;
 /** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
+
+const COMMAND_SKIPPED = 'the release command changed nothing on the copy, so it is skipped';
 
 /** Every decision in `planned` needs the plan's digest, and a plan never changes. */
 const digests = new WeakMap<AnyPlan, Digest>();
@@ -214,7 +216,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const pause = pauseOf(tx, e, plan, migration?.expectedGapMs ?? (plan.rehearsal === null ? null : foreignMs));
   const drainedMs = yield* drainAhead(e, plan, pause);
   const fenced = fencedMigration(tx);
-  const ofMigration = leftOutNote(migration) ?? (fenced && forecast(fenced));
+  const ofMigration = migration?.commandSkipped ? COMMAND_SKIPPED : fenced && forecast(fenced);
   const notes = [replayed?.note, compared, ofMigration, pause && pauseNote(pause), ...undoWarnings(tx)];
   const note = notes.filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;

@@ -16,7 +16,7 @@ export function incumbentOn(e: DeployEvidence, { state }: Plan): Pick<Deployable
 }
 
 /**
- * Whether the release command may be left out if it changes nothing on the copy. The live data must be in use and in
+ * Whether the release command may be skipped if it changes nothing on the copy. The live data must be in use and in
  * order, so that the copy stands for it. An app that embeds Idunn is not started in the rehearsal.
  */
 export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration): boolean {
@@ -25,6 +25,13 @@ export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration)
   if (admitted === null || stranded !== null || cut !== undefined || migration.from !== migration.to) return false;
   const old = planOf(e, admitted.plan).state;
   return startKindOf(plan) !== 'embedded' && old?.stateId === plan.state?.stateId && old?.root === plan.state?.root;
+}
+
+/** With findings, `withFindings` still decides how the build takes over. Without, an ordinary handover follows. */
+export function withoutCommand(rehearsed: Migration, database: DatabaseFindings | undefined): Migration {
+  const expectedGapMs = Math.max(0, (rehearsed.expectedGapMs ?? 0) - (database?.migrationMs ?? 0));
+  const rest: Migration = { ...rehearsed, commandSkipped: true, migrations: [], expectedGapMs };
+  return database === undefined ? { ...rest, withoutBackup: true, skipped: true, step: 'migrated' } : rest;
 }
 
 /** Decides from a rehearsal's findings whether the builds overlap, and whether a backup is due. */

@@ -15,7 +15,7 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../steps/steps.ts';
 import { chooseMigration, keepsSchema, limitMs, named, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
-import { incumbentOn, isSkippable, withFindings } from './findings.ts';
+import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -163,27 +163,14 @@ export function* rehearseMigration(
   const passed = yield* outcomeOf(e, asked, { what, untilMs, failFast: true });
   if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = passed.value;
-  const isLeftOut = maySkip && (changedNothing === true || database?.changesState === false);
-  const rehearsed: Migration = {
-    ...migration,
-    step: 'rehearsed',
-    expectedGapMs,
-    ...(isLeftOut && { migrations: [], expectedGapMs: Math.max(0, expectedGapMs - (database?.migrationMs ?? 0)) }),
-  };
-  const ofFiles = isLeftOut
-    ? ({ ...rehearsed, withoutBackup: true, skipped: true, step: 'migrated' } as const)
-    : rehearsed;
-  const next = database === undefined ? ofFiles : withFindings(e, plan, rehearsed, database);
+  const tried = { ...migration, step: 'rehearsed', expectedGapMs } as const;
+  const isIdle = changedNothing === true || database?.changesState === false;
+  const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;
+  const next = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
   const warnings = [...(passed.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };
   yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
 }
-
-/** The recipe's release command does not run in this deployment. */
-export const leftOutNote = (migration: Migration | undefined): string | undefined =>
-  migration?.releaseCommand === true && migration.migrations.length === 0
-    ? 'the release command changed nothing on the copy, so it is skipped'
-    : undefined;
 
 export const forecast = (migration: Migration): string =>
   `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;

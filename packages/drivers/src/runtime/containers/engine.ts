@@ -62,7 +62,8 @@ export class ContainerEngine {
 
   /** Where the engine keeps its images; `null` if it does not say. */
   async storeDirectory(): Promise<string | null> {
-    const { socket } = this;
+    // An engine whose directory has moved was restarted, and has made its socket anew.
+    const socket = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
     const info = this.#stores.has(socket) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
     if (info?.ok) this.#stores.set(socket, info.value.DockerRootDir);
     return this.#stores.get(socket) ?? null;

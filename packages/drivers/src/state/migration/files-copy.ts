@@ -49,7 +49,11 @@ export async function onCopyOfFiles<T>(
  * A digest that changes when a file below `root` is written, added or removed. It reads no content. Of a store
  * under an overlay, the copy holds exactly what has changed. Throws if there are more entries than `limit`.
  */
-export async function fingerprintOf(root: string, limit: number = Number.POSITIVE_INFINITY): Promise<string> {
+export async function fingerprintOf(
+  root: string,
+  limit: number = Number.POSITIVE_INFINITY,
+  withModes: boolean = false,
+): Promise<string> {
   const hash = createHash('sha256');
   let entries = 0;
   // Names are bytes, because a file's need not be UTF-8.
@@ -64,6 +68,7 @@ export async function fingerprintOf(root: string, limit: number = Number.POSITIV
       const isSideFile = text.endsWith('-shm') || (text.endsWith('-wal') && status.size === 0n);
       if (isSideFile || text.startsWith(OWN_FILES)) continue;
       hash.update(path);
+      if (withModes) hash.update(`\0${status.mode}`);
       if (status.isDirectory()) await visit(path);
       else hash.update(`\0${status.ino} ${status.size} ${status.mtimeNs}\0`);
     }
@@ -71,3 +76,6 @@ export async function fingerprintOf(root: string, limit: number = Number.POSITIV
   await visit(Buffer.from(root));
   return hash.digest('hex');
 }
+
+/** It also changes with a file's permissions, which Idunn itself changes when it hands live data to a user. */
+export const fingerprintWithModes = (root: string): Promise<string> => fingerprintOf(root, undefined, true);

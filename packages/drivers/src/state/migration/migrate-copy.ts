@@ -7,9 +7,9 @@ import type { RowCounts } from '../copy/copy-orders.ts';
 import { serverFor } from '../store/stores.ts';
 import type { OverlaidCopy } from '../trial/overlays.ts';
 import type { MigrationDeps } from './deps.ts';
-import { fingerprintOf } from './files-copy.ts';
+import { fingerprintWithModes } from './files-copy.ts';
 import { checkStores } from './stores.ts';
-import type { TaskRun } from './tasks.ts';
+import type { TaskRun, TasksEnd } from './tasks.ts';
 
 /** The epoch for the copy's lease rows. */
 const EPOCH = 1;
@@ -34,7 +34,7 @@ export interface CopyRun extends TaskRun {
   readonly onChange?: () => Promise<Outcome<boolean>>;
 }
 
-export interface CopyMigrated {
+export interface CopyMigrated extends Pick<TasksEnd, 'missedLink'> {
   /** With the check of the stores. */
   readonly tookMs: number;
   readonly programMs: number;
@@ -72,20 +72,21 @@ export async function migrateCopy(
   if (!user.ok) return user;
   const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);
-  const fingerprint = onChange && (await fingerprintOf(copy));
+  const fingerprint = onChange && (await fingerprintWithModes(copy));
   let beganMs = clock.monotonicMs();
-  let programMs = 0;
+  let [programMs, missed] = [0, {} as Pick<TasksEnd, 'missedLink'>];
   const done = (rows?: RowCounts): Outcome<CopyMigrated> =>
-    ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...(rows && { rows }) });
+    ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...missed, ...(rows && { rows }) });
   try {
     const steps = await programs.prepare(run);
     if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
     const startedMs = clock.monotonicMs();
-    const { outcome, detail } = await steps.value.run(signal);
+    const { outcome, detail, missedLink } = await steps.value.run(signal);
+    if (missedLink) missed = { missedLink };
     programMs = clock.monotonicMs() - startedMs;
     if (outcome !== 'succeeded') return await failed(detail);
     if (!traitsOf(plan.state).hasFiles) return done();
-    if (onChange && fingerprint === (await fingerprintOf(copy)))
+    if (onChange && !missedLink && fingerprint === (await fingerprintWithModes(copy)))
       return ok({ tookMs: 0, programMs, changedNothing: true });
     const ranMs = clock.monotonicMs() - beganMs;
     const sound = (await onChange?.()) ?? ok(run.wasSound);

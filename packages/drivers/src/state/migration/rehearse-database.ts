@@ -144,7 +144,7 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
     );
   }
   const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
-  const fingerprint = await fingerprintOf(files.path);
+  const fingerprint = await fingerprintOf(files.path, undefined, change.isSkippable);
   const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
   const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, ...accessOf(database) }, signal);
   if (!ran.ok) return ran;
@@ -152,7 +152,9 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
   // The real run may change what the copy lacked.
   const changesFiles =
     files.warnings.length > 0 ||
-    (stateOf(change.plan).stores.length > 0 && fingerprint !== (await fingerprintOf(files.path)));
+    (change.isSkippable === true && ran.value.missedLink === true) ||
+    (stateOf(change.plan).stores.length > 0 &&
+      fingerprint !== (await fingerprintOf(files.path, undefined, change.isSkippable)));
   const emptied = emptiedSince(checked.kind === 'copied' ? checked.rows : {}, ran.value.rows);
   return ok({ migrationMs: Math.round(ran.value.tookMs), changesDatabase: await wasActive(), changesFiles, emptied });
 }

@@ -52,7 +52,11 @@ export async function rehearseChange(
     const prepared = await prepareFor(backup, plan, directory, signal);
     return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;
   }
-  return rehearseFiles(deps, change, directory, signal);
+  const { isSkippable, ...always } = change;
+  const tried = await rehearseFiles(deps, change, directory, signal);
+  // Beside the copy, the backup may lack room that it has if it comes first.
+  const lacksRoom = isSkippable && !tried.ok && tried.refusal.code === 'backup-no-space';
+  return lacksRoom ? rehearseFiles(deps, always, directory, signal) : tried;
 }
 
 type TriedBackup = Outcome<{ readonly manifest: BackupManifest; readonly tookMs: number }>;

@@ -46,7 +46,10 @@ export interface PreparedTasks {
   run(signal: AbortSignal): Promise<TasksEnd>;
 }
 
-export type TasksEnd = Omit<MigrationEnd, 'tookMs'>;
+export type TasksEnd = Omit<MigrationEnd, 'tookMs'> & {
+  /** On a copy, a program called a link that is absent there. On the live data it may do more. */
+  readonly missedLink?: true;
+};
 
 /** One migration that has a program: the service's launch contract, with that program in it. */
 export interface MigrationStep {

@@ -56,7 +56,9 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
           {visitors.text}{' '}
           {result?.migration?.step === 'restored' && 'The data is back as it was before the migration. '}
-          {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') && 'The data stays migrated. '}
+          {/^(?:migrated|proven)$/.test(result?.migration?.step ?? '') &&
+            !result?.migration?.commandSkipped &&
+            'The data stays migrated. '}
           {!result?.migration?.database && mayHaveRun(tx.phases) && UNMANAGED_DATA}
         </p>
       )}

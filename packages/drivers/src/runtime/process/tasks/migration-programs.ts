@@ -208,7 +208,8 @@ export class MigrationPrograms implements MigrationTasks {
       return { outcome: signal.aborted ? 'interrupted' : 'failed', detail: `${detail}${output}` };
     }
     if (steps.length > 0) say(run.log, 'it has ended');
-    return { outcome: 'succeeded', detail: steps.length === 0 ? 'the service migrates by itself' : 'exit code 0' };
+    const detail = steps.length === 0 ? 'the service migrates by itself' : 'exit code 0';
+    return { outcome: 'succeeded', detail, ...(steps.some(({ called }) => called?.size) && { missedLink: true }) };
   }
 
   async lastWords({ id, log }: Pick<TaskRun, 'id' | 'log'>): Promise<string> {
