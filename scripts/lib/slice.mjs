@@ -54,9 +54,11 @@ function closeness({ name, files }, changed) {
   if (files.some((file) => changed.includes(file))) return 3;
   const topics = new Set(files.length === 1 ? files.map(topicOf) : [topicOf(name.split(':')[0] ?? '')]);
   const code = changed.filter((path) => !/\.md$|\.test\.ts$/.test(path));
-  if (code.some((path) => path.split('/').some((part) => topics.has(topicOf(part))))) return 2;
-  if (files.some((file) => file.startsWith('packages/') && code.some((path) => dirname(path) === dirname(file))))
-    return 2;
+  // A unit test's name, such as `source` or `runner`, means something only in its own folder.
+  const isClose = files.every((file) => file.startsWith('packages/'))
+    ? (/** @type {string} */ path) => files.some((file) => dirname(file) === dirname(path))
+    : (/** @type {string} */ path) => path.split('/').some((part) => topics.has(topicOf(part)));
+  if (code.some(isClose)) return 2;
   const packages = new Set(code.flatMap((path) => /^packages\/([^/]+)\//.exec(path)?.[1] ?? []));
   return [...packages].some((one) => COVERED_BY[one]?.split(' ').some((topic) => topics.has(topic))) ? 1 : 0;
 }

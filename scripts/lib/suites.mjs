@@ -101,11 +101,9 @@ const inEach = (folders, how) => folders.map((folder) => ({ ...how, folder }));
 /** @param {string} name Of a test below `packages`. */
 const isBuilt = (name) => [...BUILT, ...BUILT_IN_ONE].includes(`packages/${name.split('/')[0]}`);
 
-/** @type {(tests: Tests) => Tests} */
-const withoutSlow = (tests) => ({
-  ...tests,
-  except: [...(tests.except ?? []), ...[...SLOW_UNITS, ...STORED_DATA].map((name) => `packages/${name}.test.ts`)],
-});
+const SLOW_FILES = [...SLOW_UNITS, ...STORED_DATA].map((name) => `packages/${name}.test.ts`);
+/** @type {(all: readonly Tests[]) => Tests[]} */
+const withoutSlow = (all) => all.map((tests) => ({ ...tests, except: [...(tests.except ?? []), ...SLOW_FILES] }));
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
@@ -219,7 +217,7 @@ export const SUITES = [
   { name: 'router', tier: 'all', tests: [{ folder: 'tests/router', job: 'file', built: true }] },
   {
     name: 'unit',
-    tests: [
+    tests: withoutSlow([
       ...inEach(BUILT, {
         job: 'directory',
         built: true,
@@ -233,7 +231,7 @@ export const SUITES = [
         except: ['packages/release/src/tools/installer.test.ts', 'packages/init/src/compose/oracle.test.ts'],
       }),
       ...inEach(['examples', 'proofs', 'bench', 'scripts'], { job: 'directory' }),
-    ].map(withoutSlow),
+    ]),
   },
   {
     name: 'slow-unit',

@@ -22,7 +22,8 @@ process.on('SIGTERM', () => process.exit(0));
 `;
 /** Applies the steps that the database lacks. It exits without a checkpoint, so its writes stay in the log. */
 const migrator = (steps: number, more = ''): string => `${OPEN}import { writeFileSync } from 'node:fs';
-for (let n = db.prepare('SELECT count(*) AS n FROM steps').get().n; n < ${steps}; n++) db.exec('INSERT INTO steps VALUES (1)');
+for (let n = db.prepare('SELECT count(*) AS n FROM steps').get().n; n < ${steps}; n++)
+  db.exec('INSERT INTO steps VALUES (1)');
 ${more}
 process.exit(0);
 `;

@@ -19,6 +19,7 @@ const SCENARIOS: readonly Scenario[] = [
   withDeploy(twoDeploys('good'), { revision: 1, rollback: true }),
   withDeploy(twoDeploys('good', { ...ROUTED, migration: {} }), { newSchema: true }),
   UNMODIFIED,
+  twoDeploys('good', { ...ROUTED, attended: true, migration: { everyRelease: true, changesIn: [] } }),
   {
     ...twoDeploys('good', { stores: 0, routed: true, rollout: { ...ROLLOUT, pass: PASS } }),
     answering: { 'good/2': { errorRate: 1 } },

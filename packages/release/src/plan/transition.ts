@@ -5,7 +5,7 @@ import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
-import { serverStoreOf } from '../model/traits.ts';
+import { isComparedExactly, serverStoreOf } from '../model/traits.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -84,8 +84,9 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   });
   const everyRelease = asked.findIndex(({ from }) => from === undefined);
   const standing = everyRelease === -1 ? {} : { everyRelease };
-  // The backup is a step of the command's run. MySQL's comparison misses some changes, such as that of ON DELETE.
-  const maySkip = recipe.release_command?.skip_if_unchanged === true && !backsUp && binding.state.mysql === undefined;
+  const server = serverStoreOf(binding.state);
+  // The backup is a step of the command's run.
+  const maySkip = recipe.release_command?.skip_if_unchanged && !backsUp && (!server || isComparedExactly(server.kind));
   const skips = maySkip && ({ skipsIfUnchanged: true } as const);
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true, ...skips } as const);
   const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};

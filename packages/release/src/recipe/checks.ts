@@ -251,7 +251,7 @@ function checkCacheDirectories(document: Document, { step = [], artifact = [] }:
     return directories.flatMap((directory) => {
       const lost = products.find((path) => isWithin(path, directory));
       if (lost === undefined) return [];
-      const message = `cache_directories would keep ${lost} out of the release: name only a tool's cache, not ${directory}`;
+      const message = `cache_directories would keep ${lost} out of the release: name only a tool's cache`;
       return faultAt(document, ['step', index, 'cache_directories'], 'invalid-value', message);
     });
   });

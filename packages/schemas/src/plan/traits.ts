@@ -42,6 +42,9 @@ export type ServerKind = keyof typeof SERVER_NAMES;
 /** Whether a binding may let two versions write to such a store at once. */
 export const canOverlap = (kind: ServerKind): boolean => kind === 'postgres';
 
+/** Whether a rehearsal sees every change of such a store. MySQL's comparison misses some, such as that of ON DELETE. */
+export const isComparedExactly = (kind: ServerKind): boolean => kind === 'postgres';
+
 /** A store of any other kind has a path in the state root. */
 export const isServerKind = (kind: string): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
 

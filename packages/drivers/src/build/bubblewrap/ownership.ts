@@ -23,7 +23,7 @@ export async function giveToSteps(
   await give(Buffer.from(path), user, change);
 }
 
-/** Idunn adds only whole caches to a home, and the directories above them. A step of the same user has made the rest. */
+/** Idunn adds only whole caches to a home, and the directories above them. A step has made the rest. */
 export const giveHome = (path: string, user: StepUser = STEP_USER): Promise<void> =>
   give(Buffer.from(path), user, changeOwner, CACHE_DEPTH);
 
