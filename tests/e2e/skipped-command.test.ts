@@ -77,6 +77,11 @@ protocol = "http"\nrouted = true`,
     assert.deepEqual([code, /changed nothing on a copy/.test(out)], [0, true], out);
     assert.equal((await fleet.idunn('rollback', 'shop')).code, 0);
 
+    const listed = await fleet.client.backups('shop');
+    const before = listed.ok ? listed.value.backups.at(-2)?.file : undefined;
+    assert.match((await fleet.idunn('restore', 'shop', '--from', before ?? '')).out, /To migrate it again/);
+    assert.deepEqual(await up(migrator(2)), { steps: 2, ran: true, backup: true });
+
     const file = join(fleet.directory, 'bindings/shop.toml');
     await writeFile(file, (await readFile(file, 'utf8')).replace('[state]\n', '$&backup_on_deploy = true\n'));
     assert.deepEqual(await up(migrator(2)), { steps: 2, ran: true, backup: true });

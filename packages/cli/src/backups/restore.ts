@@ -11,6 +11,7 @@ import { reasonIn } from '../region/members.ts';
 import { type DaemonFile, forDaemon } from '../remote/files.ts';
 import { printable, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
+import { migrationsLost, partsLeft } from './after-restore.ts';
 import { checkLiveFits, chooseBackup, latestBackup, whyNotFromFile } from './choose.ts';
 import { restoreWithCode } from './with-code.ts';
 
@@ -56,20 +57,12 @@ export async function restore(environment: Environment, target: string, options:
   };
   const code = await (options.withCode ? restoreWithCode(context, request, options, replace) : replace(options));
   if (isRead) await file.value.discard?.();
-  if (code === EXIT.done && !json) printLines(environment.out, await partsLeft(context, target, file.value.path));
+  if (code !== EXIT.done || json) return code;
+  const listed = await context.client.backups(target);
+  const [backups, { path }] = [listed.ok ? listed.value.backups : [], file.value];
+  const lines = [...partsLeft(backups, path), ...(options.withCode ? [] : migrationsLost(backups, path, target))];
+  printLines(environment.out, lines.map(printable));
   return code;
-}
-
-/** A restore never rewinds a queue unasked: that would run its jobs again, and drop the newer ones. */
-async function partsLeft({ client }: Context, app: string, file: string): Promise<string[]> {
-  const listed = await client.backups(app);
-  const backups = listed.ok ? listed.value.backups : [];
-  const parts =
-    backups.find((one) => one.file === file)?.parts ?? backups[0]?.parts?.map(({ target }) => ({ target, file: null }));
-  return (parts ?? []).map(({ target, file: own }) => {
-    const how = own === null ? `: idunn restore ${target}` : ` to the same time: idunn restore ${target} --from ${own}`;
-    return printable(`${target} keeps its present data. To rewind it${how}`);
-  });
 }
 
 async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
