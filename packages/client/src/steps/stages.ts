@@ -1,5 +1,6 @@
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
 import { matchesAny, SENTENCES } from '../format.ts';
+import { replayIn } from './step-text.ts';
 
 /** The user-facing stages, in the order in which a deployment can pass through them. */
 const STAGES = [
@@ -104,6 +105,8 @@ export function advance(
   };
   for (const { phase, atMs, note } of phases) {
     if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
+    // A replay that ends before the rehearsal beside it causes no wait.
+    if (replayIn([note]) !== null) enter('real requests', atMs);
     const isSkipped = OF_PHASE[phase] === 'build' && matchesAny(note ?? '', SKIPPED);
     if (!isSkipped) enter(stageAt(phase, null, migrates), atMs);
   }

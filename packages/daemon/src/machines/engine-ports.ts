@@ -1,10 +1,14 @@
+import { statfs } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import type { FleetPorts, MachinePorts, ReplayPort } from '@idunn/authority';
+import { availableMemory } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
-import { explicitWaits } from '@idunn/release';
+import { explicitWaits, type Plan } from '@idunn/release';
 import { withBackupSettings } from '../backups/engine-ports.ts';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { hasRoomForTwo } from '../replay/room.ts';
 import { routeParts } from '../routes/compose.ts';
 
 /** Which ports the engine gets for which machine. */
@@ -25,12 +29,21 @@ export function machinePorts(
       const deps = { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock };
       return (await import('../replay/replay.ts')).replay(deps, builds, ...rest);
     };
+  async function mayReplayEarly(plan: Plan): Promise<boolean> {
+    const disks = await Promise.all(
+      [context.directories.releases, context.directories.state].map((one) => statfs(one)),
+    );
+    const freeDiskBytes = Math.min(...disks.map(({ bavail, bsize }) => bavail * bsize));
+    const services = fleet.last.targets.length;
+    return hasRoomForTwo(plan, { cores: availableParallelism(), memory: availableMemory(), freeDiskBytes, services });
+  }
   // A spread would fix the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
       removal: { value: local.removal, configurable: true },
       replay: { value: replayOn(host), configurable: true },
+      ...(host === hosts.local && { mayReplayEarly: { value: mayReplayEarly, configurable: true } }),
       ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error))),
     });
   return {

@@ -3,7 +3,7 @@ import type { Preview } from '@idunn/client';
 import { ok, pause, Turns } from '@idunn/kernel';
 import { fleetOn } from '@idunn/release';
 import { targetStatusOf } from '../api/views.ts';
-import { addressOf, previewUrl, whyCaughtByOther } from './address.ts';
+import { addressOf, previewUrl, whyCaughtByOther, whySameSite } from './address.ts';
 import type { Previews } from './api.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
@@ -96,10 +96,12 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   };
 }
 
-/** Another service can give up its domain after the previews were made. */
+/** Another service can change its domain after the previews were made. */
 function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, own: readonly PreviewRecord[]) {
-  const fleet = fleetOn(context.fleet.last.fleet, context.machine.name);
-  return own.length === 0 ? null : whyCaughtByOther(fleet, addressOf(app.binding, settings));
+  if (own.length === 0) return null;
+  const { fleet } = context.fleet.last;
+  const address = addressOf(app.binding, settings);
+  return whySameSite(fleet, settings) ?? whyCaughtByOther(fleetOn(fleet, context.machine.name), address);
 }
 
 async function viewOf({ context, parts, runner }: PreviewState, record: PreviewRecord): Promise<Preview> {

@@ -3,6 +3,8 @@ import { openLibc } from '../ownership/libc.ts';
 const LOOK_EVERY_MS = 4_000;
 /** A program rests while it takes less than this share of a core. Only then may it pause to collect. */
 const RESTING_SHARE = 0.03;
+/** A release also drops compiled code, which a program would miss after each short pause in its work. */
+export const LOOKS_AT_REST = 8;
 /** What must have been added since the last release. With less, the garbage of an idle program would cause one. */
 const GROWTH = { bytes: 3 * 1024 * 1024, share: 0.04 } as const;
 
@@ -14,10 +16,11 @@ export interface MemoryTaken {
 
 /** Answers a function to call at each look. It calls `release` once the program has grown and come to rest. */
 export function releasingAtRest(read: () => MemoryTaken, release: () => void): () => void {
-  let [lastCpuMs, keptBytes] = [read().cpuMs, 0];
+  let [lastCpuMs, keptBytes, looksAtRest] = [read().cpuMs, 0, 0];
   return () => {
     const { cpuMs, residentBytes } = read();
-    const isResting = cpuMs - lastCpuMs < RESTING_SHARE * LOOK_EVERY_MS;
+    looksAtRest = cpuMs - lastCpuMs < RESTING_SHARE * LOOK_EVERY_MS ? looksAtRest + 1 : 0;
+    const isResting = looksAtRest >= LOOKS_AT_REST;
     lastCpuMs = cpuMs;
     keptBytes = Math.min(keptBytes, residentBytes);
     if (!isResting || residentBytes - keptBytes < Math.max(GROWTH.bytes, GROWTH.share * keptBytes)) return;

@@ -38,7 +38,7 @@ import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
 import { drainAhead, pauseNote, pauseOf } from './pause.ts';
-import { replayRequests } from './replaying.ts';
+import { beginReplay, replayRequests } from './replaying.ts';
 
 /** How long a deployment of the admitted plan waits for evidence that the plan is still serving. */
 const UNCHANGED_REPORT_MS = 5_000;
@@ -206,6 +206,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   if (migration !== undefined && traitsOf(plan.state).comparesEveryRelease)
     yield* rehearseMigration(tx, e, subject, migration);
   const compared = yield* passContracts(tx, e, subject);
+  yield* beginReplay(tx, e, subject);
   // The rehearsal of a migration includes the start on the migrated copy.
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
   const foreignMs = migration === undefined ? yield* rehearse(tx, e, subject) : 0;

@@ -99,11 +99,12 @@ export interface EffectShapes extends SiteEffectShapes {
   /** `tookMs` is the program's start on the copy, which predicts the pause. */
   rehearse: { asks: { subject: Deployable } & Explicit; answers: { tookMs: number; warnings?: readonly string[] } };
   replay: {
-    asks: { subject: Deployable; live: Pick<Deployable, 'plan' | 'release'> } & Pick<
+    asks: { subject: Deployable; live: Pick<Deployable, 'plan' | 'release'>; isEarly?: true } & Pick<
       ReplayedBuild,
       'migrations' | 'from'
     >;
-    answers: ReplaySummary;
+    /** `postponed`: the machine has no room for an early replay, which runs beside the rehearsal. */
+    answers: ReplaySummary | 'postponed';
   };
   'publish-expected': { asks: { subject: Deployable }; answers: 'acknowledged' };
   'prepare-lease': { asks: { plan: Digest }; answers: LeaseRows };

@@ -72,6 +72,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const { subject, migrations, from } = effect;
       const candidate = { plan: await planOf(context, subject), release: subject.release, migrations, from };
       const live = { plan: await planOf(context, effect.live), release: effect.live.release, migrations: [] };
+      if (effect.isEarly && (await machine.mayReplayEarly?.(candidate.plan)) !== true) return ok('postponed');
       return machine.replay?.({ candidate, live }, signal, progress) ?? unfit(effect);
     }
     case 'read-state':

@@ -47,3 +47,23 @@ test('the log is read across its two files, and followed across a rotation', asy
   }
   assert.deepEqual(seen, ['end', '/4', '/5']);
 });
+
+test('the last lines are the same wherever the chunks and the two files end', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-access-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const files = [join(directory, 'now'), join(directory, 'before')] as const;
+  const text = (from: number, count: number): string =>
+    Array.from({ length: count }, (_, at) => `1700000000000\t::1\tGET\th\t/${from + at}\t200\t1\t1\n`).join('');
+  await writeFile(files[1], text(0, 4_000));
+  await writeFile(files[0], `${text(4_000, 3_000)}1700000000000\tunfinished`);
+  for (const lines of [0, 1, 1_700, 2_999, 3_000, 3_001, 6_999, 7_000, 9_000]) {
+    const paths = [];
+    for await (const batch of readAccessLog({ files, timers }, { lines }, t.signal))
+      if (batch !== 'end') paths.push(...batch.map((one) => ('path' in one ? one.path : '')));
+    const count = Math.min(lines, 7_000);
+    assert.deepEqual(
+      paths,
+      Array.from({ length: count }, (_, at) => `/${7_000 - count + at}`),
+    );
+  }
+});

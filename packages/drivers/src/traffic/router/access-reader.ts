@@ -26,6 +26,7 @@ export interface AccessSource {
 interface Reading {
   readonly file: FileHandle;
   rest: string;
+  position: number;
 }
 
 export async function* readAccessLog(
@@ -40,14 +41,15 @@ export async function* readAccessLog(
   try {
     // Between the two opens, the current file may have become the earlier one.
     const isOne = live !== null && (await before?.file.stat())?.ino === (await live.file.stat()).ino;
-    let kept: string[] = [];
-    for (const reading of [isOne ? null : before, live]) {
+    const [readings, kept] = [[isOne ? null : before, live], [] as string[]];
+    if (last !== undefined) await skipToLast(readings, last);
+    for (const reading of readings) {
       for await (const lines of linesOf(reading, signal)) {
         if (last === undefined) yield records(chosen(lines));
-        else kept = last === 0 ? [] : [...kept, ...chosen(lines)].slice(-last);
+        else kept.push(...chosen(lines));
       }
     }
-    yield records(kept);
+    yield records(last === 0 ? [] : kept.slice(-(last ?? 0)));
     yield 'end';
     if (!follow) return;
     while (!signal.aborted) {
@@ -80,10 +82,29 @@ export async function* redactPaths(log: AccessBatches, redact: (text: string) =>
 
 async function opened(path: string): Promise<Reading | null> {
   try {
-    return { file: await open(path), rest: '' };
+    return { file: await open(path), rest: '', position: 0 };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;
+  }
+}
+
+/** Moves the readings to the beginning of the last `count` whole lines, so that a long log is not read for its end. */
+async function skipToLast(readings: readonly (Reading | null)[], count: number): Promise<void> {
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  let left = count;
+  for (const reading of readings.filter((one) => one !== null).toReversed()) {
+    // The first line end from the back closes the last line, and each further one begins a line.
+    let ends = 0;
+    for (let end = (await reading.file.stat()).size; end > 0 && ends <= left; end -= CHUNK_BYTES) {
+      const from = Math.max(0, end - CHUNK_BYTES);
+      let { bytesRead: at } = await reading.file.read(chunk, 0, end - from, from);
+      while (at > 0 && ends <= left) {
+        at = chunk.lastIndexOf(0x0a, at - 1);
+        if (at !== -1 && ++ends > left) reading.position = from + at + 1;
+      }
+    }
+    left = Math.max(0, left - ends);
   }
 }
 
@@ -92,8 +113,9 @@ async function* linesOf(reading: Reading | null, signal: AbortSignal): AsyncGene
   if (reading === null) return;
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   while (!signal.aborted) {
-    const { bytesRead } = await reading.file.read(chunk);
+    const { bytesRead } = await reading.file.read(chunk, 0, CHUNK_BYTES, reading.position);
     if (bytesRead === 0) return;
+    reading.position += bytesRead;
     const lines = (reading.rest + chunk.toString('latin1', 0, bytesRead)).split('\n');
     reading.rest = lines.pop() ?? '';
     yield lines;
