@@ -38,7 +38,7 @@ test('the figures of the README are those of the benchmark', () => {
   const measured = (figure: string, of: string): string | undefined =>
     tables.split(`| ${figure} `)[1]?.split(`| ${of} | `)[1]?.split(' ')[0];
   const seconds = (figure: string, of: string): string =>
-    (Math.round(Number(measured(figure, of)) / 10) / 100).toFixed(2);
+    (Math.round(Number(measured(figure, of)?.replace(',', '')) / 10) / 100).toFixed(2);
   const rows = [...read('README.md').matchAll(/^\| [^|]+ \| ([\d,]+) \| ([\d.]+) s \| ([\d.]+) s \|$/gm)];
   assert.deepEqual(
     rows.map((row) => row.slice(1)),
