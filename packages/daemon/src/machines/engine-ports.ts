@@ -1,7 +1,6 @@
 import { statfs } from 'node:fs/promises';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import type { FleetPorts, MachinePorts, ReplayPort } from '@idunn/authority';
-import { availableMemory } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
 import { explicitWaits, type Plan } from '@idunn/release';
 import { withBackupSettings } from '../backups/engine-ports.ts';
@@ -35,7 +34,8 @@ export function machinePorts(
     );
     const freeDiskBytes = Math.min(...disks.map(({ bavail, bsize }) => bavail * bsize));
     const services = fleet.last.targets.length;
-    return hasRoomForTwo(plan, { cores: availableParallelism(), memory: availableMemory(), freeDiskBytes, services });
+    const memory = { availableBytes: process.availableMemory(), totalBytes: totalmem() };
+    return hasRoomForTwo(plan, { cores: availableParallelism(), memory, freeDiskBytes, services });
   }
   // A spread would fix the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
