@@ -11,6 +11,7 @@ import {
   type DraftAnswer,
   dockerConfigOf,
   type Fleet,
+  faultJson,
   faultsOf,
   parseFleet,
   readFleet,
@@ -50,7 +51,7 @@ async function check(): Promise<object> {
 
 async function written(directory: string): Promise<Fleet | DraftAnswer> {
   const { fleet, faults } = await readFleet(directory, account);
-  return fleet ?? { faults, start: null };
+  return fleet ?? { faults: faults.map(faultJson), start: null };
 }
 
 function drafted(root: string, toml: string): Fleet | DraftAnswer {

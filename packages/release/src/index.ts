@@ -53,6 +53,7 @@ export { createCompiledCache } from './compiled/cache.ts';
 export {
   type ConfigFault,
   type ConfigLocation,
+  faultJson,
   faultsOf,
   refusedFaults,
   renderFaults,

@@ -92,3 +92,14 @@ test('the fault of a fleet that everybody may write ends when that is mended', a
   await chmod(join(directory, 'fleet.toml'), 0o644);
   assert.deepEqual((await opened.value.read()).faults, []);
 });
+
+test('a binding that is read from its file is refused with the way out of its fault', async (t) => {
+  const directory = await fleetDirectory(t, 'schema = "idunn.fleet/v1"\nid = "home"\n');
+  await writeFile(join(directory, 'bindings/web.toml'), 'schema = "idunn.binding/v1"\ntarget = "web"\n[trust]\n');
+  const opened = await openFleet(directory, nobody);
+  assert.ok(opened.ok);
+  const read = await opened.value.readFor('web');
+  assert.ok(!read.ok);
+  assert.equal(read.refusal.remedy.match(/Take \[trust\] out/g)?.length, 1);
+  assert.ok(faultsOf(read.refusal).every((fault) => !('remedy' in fault)));
+});

@@ -5,7 +5,7 @@ import { type Clock, type Outcome, ok, readPlainFileSync, systemClock } from '@i
 import { PathTrust } from '@idunn/kernel/ownership';
 import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
-import { type ConfigFault, faultsOf, refusedFaults, unreadable } from '../configuration/fault.ts';
+import { type ConfigFault, faultsWithRemedy, refusedFaults, unreadable } from '../configuration/fault.ts';
 import { type DirectoryOwner, resolveDirectories } from '../fleet/directories.ts';
 import { assembleFleet, type Fleet } from '../fleet/fleet.ts';
 import { type FleetDocument, parseFleet } from '../fleet/parse.ts';
@@ -222,7 +222,7 @@ function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => O
     if (known?.bytes.equals(bytes)) return { value: known.value, faults: [] };
     const parsed = parse(bytes, file);
     if (parsed.ok) memo.set(file, { bytes, value: parsed.value });
-    return parsed.ok ? { value: parsed.value, faults: [] } : { value: null, faults: faultsOf(parsed.refusal) };
+    return parsed.ok ? { value: parsed.value, faults: [] } : { value: null, faults: faultsWithRemedy(parsed.refusal) };
   } catch (error) {
     return { value: null, faults: [notRead(file, (error as Error).message)] };
   }

@@ -67,6 +67,13 @@ export function faultsOf(about: Refusal): readonly ConfigFault[] {
   return detail['faults'] as unknown as readonly ConfigFault[];
 }
 
+/** The faults of a refusal, to be joined with others. They keep its remedy, unless that is only the catalogue's. */
+export function faultsWithRemedy(about: Refusal): readonly ConfigFault[] {
+  const { code, reason, remedy } = about;
+  const faults = faultsOf(about);
+  return remedy === refusal(code, reason).remedy ? faults : faults.map((fault) => ({ ...fault, remedy }));
+}
+
 /**
  * Formats faults for a terminal: location and message, then the line with a mark under the column. Control characters
  * are shown as `·`.
@@ -92,7 +99,7 @@ function excerpt({ line, column, text }: ConfigLocation): string[] {
 const printable = (text: string): string => text.replaceAll(/\p{Cc}/gu, '·');
 
 /** Converts a fault to plain JSON. Omits `related` if it is undefined. */
-function faultJson(given: ConfigFault) {
+export function faultJson(given: ConfigFault) {
   const { related, remedy: _, ...fault } = given;
   return { ...fault, ...(related === undefined ? {} : { related: { ...related } }) };
 }
