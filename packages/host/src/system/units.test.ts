@@ -11,6 +11,7 @@ echo "$*" >> "$XDG_CONFIG_HOME/asked"
 for unit; do :; done
 [ "$unit" != away ] || { echo 'Failed to connect to bus' >&2; exit 1; }
 [ "$unit" != inactive/ ] || echo LoadState=not-found
+case $unit in *:*) printf 'LoadState=loaded\\nTriggeredBy=%s\\n' "\${unit#*:}"; unit=\${unit%:*} ;; esac
 printf 'ActiveState=%s\\nUnitFileState=%s\\n' "\${unit%/*}" "\${unit#*/}"
 `;
 
@@ -33,6 +34,14 @@ test('a replaced unit must be seen neither enabled nor active', async (t) => {
     const checked = await units.checkReplaced(['inactive/', name]);
     assert.match(checked.ok ? '' : checked.refusal.reason, why);
   }
+});
+
+test('a timer or socket that starts a replaced unit must be off too', async (t) => {
+  const { units } = system(t);
+  // The unit's triggers follow the colon.
+  assert.ok((await units.checkReplaced(['inactive/static:inactive/disabled'])).ok);
+  const checked = await units.checkReplaced(['inactive/static:inactive/disabled active/enabled']);
+  assert.match(checked.ok ? '' : checked.refusal.remedy, /disable --now active\/enabled$/);
 });
 
 test('the unit quotes its words, and leaves the programs running', async (t) => {

@@ -11,6 +11,14 @@ const ANSWER_MS = 20_000;
 /** States of a unit file in which systemd does not start it by itself. */
 const NOT_ENABLED = /^(?:|disabled|static|masked(?:-runtime)?|linked(?:-runtime)?)$/;
 
+interface UnitState {
+  readonly enabled: boolean;
+  readonly active: boolean;
+  readonly missing: boolean;
+  /** The timers, sockets and paths that can start it, even while it is disabled. */
+  readonly triggers: readonly string[];
+}
+
 const unitOf = (name: string): string => `idunn-${name}.service`;
 
 /** systemd reads `%` as a specifier. */
@@ -63,8 +71,8 @@ export function userUnits(
     }
   }
 
-  async function stateOf(unit: string): Promise<Outcome<Readonly<Record<'enabled' | 'active' | 'missing', boolean>>>> {
-    const shown = await systemctl('show', '--property=ActiveState,UnitFileState,LoadState', '--', unit);
+  async function stateOf(unit: string): Promise<Outcome<UnitState>> {
+    const shown = await systemctl('show', '--property=ActiveState,UnitFileState,LoadState,TriggeredBy', '--', unit);
     if (!shown.ok) return shown;
     const value = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(shown.value)?.[1] ?? '';
     const active = !/^(?:inactive|failed)$/.test(value('ActiveState'));
@@ -72,7 +80,19 @@ export function userUnits(
       enabled: !NOT_ENABLED.test(value('UnitFileState')),
       active,
       missing: value('LoadState') === 'not-found',
+      triggers: value('LoadState') === 'loaded' ? (value('TriggeredBy').match(/\S+/g) ?? []) : [],
     });
+  }
+
+  /** Refuses a unit that is not seen to be off. One whose state cannot be read may be enabled (I10). */
+  async function checkOff(unit: string, role: string): Promise<Outcome<UnitState>> {
+    const state = await stateOf(unit);
+    if (state.ok && !state.value.enabled && !state.value.active) return state;
+    const how = state.ok
+      ? `is ${state.value.active ? 'active' : 'enabled'}.`
+      : `cannot be read: ${state.refusal.reason}`;
+    const remedy = `As ${user.name} on the agent’s machine, run: systemctl --user disable --now ${unit}`;
+    return refused(refusal('replaced-still-starts', `${unit}, which ${role}, ${how}`, { remedy }));
   }
 
   return {
@@ -100,15 +120,13 @@ export function userUnits(
     async checkReplaced(names) {
       const missing: string[] = [];
       for (const name of names) {
-        const state = await stateOf(name);
-        if (state.ok && state.value.missing) missing.push(name);
-        if (state.ok && !state.value.enabled && !state.value.active) continue;
-        // A unit whose state cannot be read may be enabled (I10).
-        const how = state.ok
-          ? `is ${state.value.active ? 'active' : 'enabled'}.`
-          : `cannot be read: ${state.refusal.reason}`;
-        const remedy = `As ${user.name} on the agent’s machine, run: systemctl --user disable --now ${name}`;
-        return refused(refusal('replaced-still-starts', `${name}, which agent.toml replaces, ${how}`, { remedy }));
+        const state = await checkOff(name, 'agent.toml replaces');
+        if (!state.ok) return state;
+        if (state.value.missing) missing.push(name);
+        for (const trigger of state.value.triggers) {
+          const off = await checkOff(trigger, `starts the replaced ${name}`);
+          if (!off.ok) return off;
+        }
       }
       return ok({ missing });
     },
