@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlanAnswer } from '@idunn/client';
-import { prebuiltRows, stateChangeRows, upcomingRows } from './render-plan.ts';
+import { prebuiltRows, rootRows, stateChangeRows, upcomingRows } from './render-plan.ts';
 
 const BUILD = `sha256:${'b'.repeat(64)}`;
 const FILE = `sha256:${'f'.repeat(64)}`;
@@ -44,4 +44,9 @@ test('the next times are shown in the zone of their schedule', () => {
     ['next runs', `sweep: ${next}`],
     ['backup', `at 30 0 * * *; next ${next}`],
   ]);
+});
+
+test('a plan names the folders of [roots]', () => {
+  assert.deepEqual(rootRows({ roots: { cache: '/big/home.web.cache' } }), [['root', 'cache: /big/home.web.cache']]);
+  assert.deepEqual(rootRows({}), []);
 });

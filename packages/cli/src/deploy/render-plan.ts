@@ -43,6 +43,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
     ]),
     ...prebuiltRows(plan, short),
     ...(plan.schema === 'idunn.plan/v1' ? serviceRows(plan) : siteRows(plan)),
+    ...rootRows(plan),
     ...policyRows(plan.policy),
   ];
   return [
@@ -57,6 +58,9 @@ function placeRows(plan: AnyPlanAnswer): [string, string][] {
   if (namespace !== null) return [['cluster', `${plan.machine}, namespace ${namespace}; the daemon’s machine builds`]];
   return plan.machine === 'local' ? [] : [['machine', `${plan.machine}: it builds, and the paths are there`]];
 }
+
+export const rootRows = ({ roots = {} }: Pick<AnyPlanAnswer, 'roots'>): [string, string][] =>
+  Object.entries(roots).map(([kind, folder]) => ['root', `${kind}: ${folder}`]);
 
 function grantRows(plan: AnyPlanAnswer): [string, string][] {
   return [
