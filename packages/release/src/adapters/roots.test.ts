@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -59,6 +59,14 @@ test('a folder stays listed for the sandboxes to hide, until its service is remo
   await roots.use('web', 'runtime', undefined);
   await makeLink(rootLink(releases, 'a'.repeat(64)), join(disk, 'a release'));
   assert.deepEqual(foldersInRoots(releases), [folder]);
+  await roots.remove('web');
+  assert.deepEqual(foldersInRoots(releases), []);
+});
+
+test('a root that could never be made does not block the removal', async (t) => {
+  const { releases, disk, roots } = await bench(t);
+  await writeFile(disk, '');
+  await assert.rejects(roots.use('web', 'release', join(disk, 'f.web.release')));
   await roots.remove('web');
   assert.deepEqual(foldersInRoots(releases), []);
 });

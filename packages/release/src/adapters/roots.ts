@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { glob, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
@@ -46,7 +47,8 @@ export function createRoots({ cache, releases }: Pick<Directories, 'cache' | 're
       for (const kind of Object.keys(CACHED)) await rm(linkOf(target, kind), { force: true });
       for (const name of (await rootLinksIn(releases)).filter((one) => one.startsWith(`${target}.`))) {
         const folder = followLink(rootLink(releases, name));
-        if (folder !== null) {
+        // The link is made first, so it may name a mistyped root that cannot even be opened.
+        if (folder !== null && existsSync(folder)) {
           await removeTree(folder.endsWith('.release') ? rootLink(folder) : folder);
           await rmdir(folder).catch(diskErrorAsNull);
         }
