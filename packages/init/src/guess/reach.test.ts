@@ -33,6 +33,17 @@ test('only the code that the start command imports is searched', () => {
   for (const files of [node, python, go]) assert.equal(read(files), 'ONE TWO');
 });
 
+test('all code counts if the program loads a directory', () => {
+  const files = { 'package.json': '{}', 'routes/shop.js': 'process.env.ONE' };
+  for (const [server, found] of [
+    ["app.register(require('@fastify/autoload'), { dir })", 'ONE'],
+    ["for (const file of fs.readdirSync('routes')) require('./routes/' + file)", 'ONE'],
+    ['for (const file of await readdir(routes)) await import(join(routes, file))', 'ONE'],
+    ["require('fs').readdirSync('photos')", ''],
+  ] as const)
+    assert.equal(read({ ...files, 'server.js': server }), found, server);
+});
+
 test('for a built program, all code counts but that of demos and maintainers', () => {
   const files = {
     'package.json': '{"scripts":{"build":"tsc","start":"node dist/main.js"}}',

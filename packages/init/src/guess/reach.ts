@@ -11,6 +11,9 @@ const ASIDE = new RegExp(
 /** Files that a server or a tool for migrations loads by their names. */
 const LOADED = /(?:^|\/)(?:knexfile\.\w+|gunicorn\.conf\.py|manage\.py|(?:alembic|migrations)\/env\.py)$/;
 const LOADS_BUILD = /["'`](?:(?:\.\.?\/)+(?:build|dist)\/\S*(?:server|handler|entry|index\.[cm]?js)|virtual:|next["'])/;
+/** Packages that load each file of a directory, such as its routes. */
+const AUTOLOADER = /["'](?:@fastify\/autoload|fastify-autoload|require-(?:all|dir(?:ectory)?)|consign)["']/;
+const COMPUTED_IMPORT = /\b(?:require|import)\((?:[\w`]|["'][^"'\n]*["'] *\+)/;
 /** A class of settings for tests, beside the one for production. */
 const FOR_TESTS = /^class (?:Unit)?Test\w*(?:Config|Settings)\w*\b.*:\r?\n(?:[ \t].*\r?\n|\r?\n)*/gm;
 const PYTHON = /python|\.py\b|\b(?:pip3?|uv|poetry|conda|django|flask)\b|wsgi|icorn/;
@@ -28,7 +31,7 @@ const JS_ENDINGS = ['', '/index'].flatMap((name) =>
 
 /**
  * Narrows `sources` to the code that these commands reach through imports. If they start a framework's program or a
- * build's output, all code counts that does not lie aside.
+ * build's output, or load a whole directory, all code counts that does not lie aside.
  */
 export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   const all = new Map(sources(facts).map((one) => [one.path, one]));
@@ -56,7 +59,7 @@ export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   };
   follow([...(named[0] ?? []), ...mains.map(({ path }) => path)]);
   const code = [...reached].flatMap((path) => (/\.(?:[cm]?[jt]sx?|py|go)$/.test(path) ? (all.get(path) ?? []) : []));
-  const isFollowed = code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text));
+  const isFollowed = code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text) || loadsDirectory(text));
   // The packages of a workspace are imported by their names.
   const further = usual.filter(({ path }) => !isFollowed || LOADED.test(path) || path.startsWith('../'));
   follow([...named.flat(), ...further.map(({ path }) => path)]);
@@ -67,6 +70,9 @@ export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   }));
   return { ...facts, texts, reached };
 }
+
+const loadsDirectory = (text: string): boolean =>
+  AUTOLOADER.test(text) || (text.includes('readdir') && COMPUTED_IMPORT.test(text));
 
 /** The files that the words of a command may name. */
 const namedIn = (line: string, cwd: string): readonly string[] =>
