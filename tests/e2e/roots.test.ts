@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, glob, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { endFleet } from '../../scripts/lib/end-fleet.mjs';
 import { addPlain } from './lib/attended.ts';
 import { makeFleet, type Ran, refusalOf } from './lib/fleet.ts';
 import { until } from './lib/until.ts';
@@ -29,8 +30,12 @@ test('a service keeps its files in roots of its own', async (t) => {
   // Another file system, so that no file can get there by a rename or a hard link.
   const disk = await mkdtemp('/dev/shm/ie2e-');
   await chmod(disk, 0o755);
-  t.after(() => rm(disk, { recursive: true, force: true }));
   const other = join(fleet.work, 'other/disk');
+  t.after(async () => {
+    // The fleet's own clean-up finds only the programs of its own runtime directory.
+    for (const runtime of [disk, other]) await endFleet({ fleet: fleet.directory, runtime });
+    await rm(disk, { recursive: true, force: true });
+  });
   const folder = (root: string, kind: string, target = 'ghostlight'): string =>
     join(root, `${fleet.id}.${target}.${kind}`);
   const roots = (lines: string) => fleet.bind((text) => `${text.replace(/\n\[roots\][^]*/, '')}\n[roots]\n${lines}\n`);

@@ -31,6 +31,18 @@ export function formOf(context: JobsContext, { page, complaints }: Tab) {
       );
       await page.getByText(text).first().waitFor();
     },
+    /**
+     * Confirms the deletion of the service that is shown. Its view reloads when the removal begins, and those requests
+     * can arrive after the service is gone. The browser logs their 404 as an error.
+     */
+    async confirmDeletion(target: string): Promise<void> {
+      const before = complaints.length;
+      await press('Delete');
+      await page.waitForURL(({ pathname }) => pathname === '/');
+      await page.getByRole('link', { name: target, exact: true }).waitFor({ state: 'hidden' });
+      const gone = new RegExp(`status of 404 .*/v1/(?:targets/${target}/|events\\?transaction=)`);
+      complaints.push(...complaints.splice(before).filter((one) => !gone.test(one)));
+    },
     async commit(name: string, files: Readonly<Record<string, string>>): Promise<string> {
       const root = join(fleet.work, name);
       for (const [file, text] of Object.entries(files)) {

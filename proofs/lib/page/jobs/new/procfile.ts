@@ -39,9 +39,7 @@ export async function deletedAfterFailure({ page, fleet, look, fill, press, ...f
   await press('Delete service');
   await fill('Type queue to confirm', 'queue');
   await look('delete');
-  await press('Delete');
-  await page.waitForURL(({ pathname }) => pathname === '/');
-  await page.getByRole('link', { name: 'queue', exact: true }).waitFor({ state: 'hidden' });
+  await form.confirmDeletion('queue');
   const isGone = !existsSync(join(fleet.directory, 'bindings/queue.toml')) && !(await hasSecret());
   return claim('a service that has never been live is deleted with its secrets', hadSecret && isGone);
 }
