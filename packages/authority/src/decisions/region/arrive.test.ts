@@ -4,7 +4,8 @@ import { seen } from '@idunn/kernel';
 import type { DeployState } from '../../records/transaction.ts';
 import { laterBy, NEW, NOW, rows, TARGET, transaction } from '../../testing/samples.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
-import { abortOf, follow, written } from '../testing/follow.ts';
+import { abortOf, follow, refusedWith, written } from '../testing/follow.ts';
+import { withDatabase } from '../testing/migration.ts';
 import { HOMES, REGIONAL as plans } from '../testing/region.ts';
 
 const { subject } = NEW;
@@ -67,4 +68,13 @@ test('only the first deployment of a service that moved while it was down takes 
     { others: seen([{ activation: 'act-x', pid: 7 }]) },
   ];
   assert.deepEqual(cases.map(adopts), [true, false, false, false]);
+});
+
+test('I15: that deployment ends if a server’s database cannot be adopted, and goes on with other stores', () => {
+  const deploying = transaction({ phase: 'expected-published', subject });
+  const answers = refusedWith({ kind: 'adopt-lease', plan: subject.plan, epoch: 3_000_000 }, 'store-missing');
+  const e = at({ home: HOMES.here, answers });
+  assert.equal(written(deploying, e).state.phase, 'activation-issued');
+  const inServer = { ...plans, [subject.plan]: withDatabase(plans[subject.plan] ?? assert.fail()) };
+  assert.match(abortOf(deploying, { ...e, plans: inServer }), /store-missing/);
 });

@@ -81,16 +81,21 @@ export function* adoptState(
 
 /**
  * A service that is down moves without an arrival. Its first deployment under the new stamp takes over the rows if it
- * can. If it cannot, the handover reports what is wrong with them.
+ * can. If it cannot, the handover reports what is wrong with them. A database server must be adopted, because the next
+ * steps would accept whatever it holds, and create a missing database (I15).
  */
-export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable, migratesFrom?: string): Steps<number> {
+export function* adoptIfMoved(e: DeployEvidence, { plan }: Deployable, migratesFrom?: string): Fallible<number> {
   const { home, others, target } = e;
+  const { state } = planOf(e, plan);
   const epoch = home?.kind === 'here' ? firstEpochOf(home.stamp) : 0;
   const isEmpty = onDuty(target) === null && others.kind === 'seen' && others.value.length === 0;
-  if (!isEmpty || epoch <= target.highestEpoch || planOf(e, plan).state === null) return target.highestEpoch;
+  if (!isEmpty || epoch <= target.highestEpoch || state === null) return target.highestEpoch;
   const schema = migratesFrom ?? claimedSchemas(home)?.current;
   const effect = { kind: 'adopt-lease', plan, epoch, ...(schema !== undefined && { schema }) } as const;
-  const rows = yield* bestEffort(e, effect, 'the lease rows of the data that arrived', 1);
+  const what = 'the lease rows of the data that arrived';
+  const rows = traitsOf(state).isFencedByLogin
+    ? yield* attempt(e, effect, { what, untilMs: null, failFast: true })
+    : yield* bestEffort(e, effect, what, 1);
   return Math.max(target.highestEpoch, ...Object.values(rows ?? {}).map((row) => row.epoch));
 }
 

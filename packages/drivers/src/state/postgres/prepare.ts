@@ -32,7 +32,13 @@ export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outc
 }
 
 const gone = ({ store }: StateDatabase, lack: string): Outcome<never> =>
-  refused(refusal('store-missing', `The store ${store.id} is gone: ${lack}.`));
+  refused(
+    refusal('store-missing', `The store ${store.id} is gone: ${lack}.`, {
+      remedy:
+        'Put the database back, or run idunn restore SERVICE --from BACKUP. ' +
+        'To go on with what the server holds now, even if that is nothing, run idunn up SERVICE --new-state.',
+    }),
+  );
 
 /** Whether a later home of the region has adopted the marker's database. */
 export const hasMovedOn = (marker: DatabaseMarker | null, row: ServerRow | null): boolean =>
@@ -86,7 +92,12 @@ export async function adopt(
 ): Promise<Outcome<LeaseRows>> {
   const inFile = await files.adopt(db.state, least);
   if (!inFile.ok) return inFile;
+  const before = await readMarker(db.state);
   const row = await readRow(db);
+  // Only the old marker shows that the server has gone back in time, so it stays until an operator decides (I15).
+  const known = before.ok && !hasMovedOn(before.value, row) ? before.value : null;
+  const rewound = known && row && isEarlierCopy(known, row) ? lackOf(db.state, describe(db), known, row) : null;
+  if (rewound !== null) return gone(db, rewound);
   const marker = { identity: row?.identity ?? 'none', claim: null, stamp: stampOfEpoch(least) };
   const marked = await writeMarker(db.state, marker, null);
   if (!marked.ok) return marked;

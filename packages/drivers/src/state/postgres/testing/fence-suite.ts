@@ -194,6 +194,24 @@ export function fleetTests(server: TestPostgres): void {
     }
   });
 
+  test('I15: a home adopts a server that went back behind its last start only once that is accepted', async (t) => {
+    const { lease, state } = await heldSite(t, server);
+    const earlier = `claim = claim || '{"highestEpoch": 0}'`;
+    await sql(server.url, `UPDATE idunn.lease SET ${earlier} WHERE state_id = '${state.stateId}'`);
+    for (const least of [2_000_000, 3_000_000]) {
+      assert.match(said(await lease.adopt(state, least)), /^store-missing.*before the last start.*--new-state/);
+    }
+    must(await lease.mark(state, 'anew'));
+    assert.equal(must(await lease.adopt(state, 3_000_000))['db']?.epoch, 3_000_000);
+  });
+
+  test('a former home adopts again from a later one that never started', async (t) => {
+    const first = await heldSite(t, server);
+    const { lease, state } = postgresSite(t, server, { state: { stateId: first.state.stateId } });
+    must(await lease.adopt(state, 2_000_000));
+    must(await first.lease.adopt(first.state, 3_000_000));
+  });
+
   test('a region refuses a server on loopback', async (t) => {
     const { postgres, state } = postgresSite(t, server, { store: { inRegion: true } });
     const checked = await postgres.check(state);
