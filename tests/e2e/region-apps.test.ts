@@ -200,4 +200,14 @@ wait $drain`);
     await web1.sh('idunn move shop web2 --timeout 180');
     assert.deepEqual(await everywhere('shop'), ['stored from-a-file 200', 'stored from-a-file 200']);
   });
+
+  await t.test('R1: after a boot without the bucket and the others, a site’s last home serves nothing', async () => {
+    await Promise.all([stage.minio.stop(), web2.powerOff()]);
+    await web1.reboot('power-cut');
+    await stage.until('its daemon is back', () => true);
+    const { out } = await web1.run(['sh', '-c', `${curl('docs')} --retry 10 --retry-delay 1 --retry-all-errors`]);
+    assert.match(out, / 503\n$/);
+    await stage.minio.start();
+    await web1.sh(`${curl('docs')} --retry 90 --retry-delay 1 --retry-all-errors -f`);
+  });
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseBinding } from '../binding/parse.ts';
+import type { RegionSettings } from '../fleet/region.ts';
 import * as documents from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
 import { withdrawnGrants } from './withdrawn-grants.ts';
@@ -23,7 +24,7 @@ const app = (link = LINK, value = '{dependency-host:My_cache.1}:{dependency-port
 
 function compile(own = app(), others = [provider()], text = docsExample('recipe')) {
   const recipe = documents.recipe(text);
-  const [fleet, facts] = [fleetOf(own, ...others), documents.factsFor(recipe)];
+  const [fleet, facts] = [{ ...fleetOf(own, ...others), region: {} as RegionSettings }, documents.factsFor(recipe)];
   return compilePlan({ fleet, machine: 'local', binding: own, recipe, facts, hostFacts: hostFacts() });
 }
 
@@ -121,6 +122,14 @@ test('a link to nothing is refused, and so is a rollback to a link that was take
   const withdrawn = (now: ReturnType<typeof app>) =>
     withdrawnGrants(valueOf(compile()), fleetOf(now, provider()), now, hostFacts()).map(({ field }) => field);
   assert.deepEqual([withdrawn(app()), withdrawn(app('', 'info'))], [[], ['link']]);
+});
+
+test('a link from or to a service of a region is refused, with what to use instead', () => {
+  const [regional, moving] = [app(`${LINK}[region]`), provider(`${ROUTE}[region]`)];
+  for (const other of [moving, provider()]) {
+    assert.match(refusalOf(compile(regional, [other])).remedy, /Declare a \[\[dependency]]/);
+  }
+  assert.match(refusalOf(compile(app(), [moving])).remedy, /call it by its domain/);
 });
 
 test('a name that a resolver would take for something else is refused', () => {

@@ -66,3 +66,35 @@ test('R10: uploads that stay behind do not keep the pin, so a failover starts th
   const { world } = await kept([at(5_000, 'migrate'), at(130_000, 'power-cut')], migrating('late-uploads', 180_000));
   assert.equal(world.schemas.get(world.store.claims.get('shop')?.release ?? ''), 1);
 });
+
+test('I12: a command does not run again on a service that was removed and deployed on another member', async () => {
+  const again = [at(5_000, 'command'), at(7_000, 'remove'), at(15_000, 'deploy', 2), at(25_000, 'command')];
+  assert.deepEqual(answers(await kept(again)), ['m1 ran', 'm2 operation-unknown']);
+});
+
+const inMaintenance = ({ world }: RegionRunReport): boolean[] =>
+  world.machines.map(({ disk }) => disk.maintenance.has('shop'));
+
+test('R11: a taker starts in the maintenance that it heard of late, also if a daemon dies on the way', async () => {
+  const unheard = [at(6_000, 'no-restrictions', 2, 40_000), at(7_000, 'maintenance-on'), at(15_000, 'power-cut')];
+  for (const point of ['amid put restrictions', 'before adopt maintenance', 'after adopt maintenance']) {
+    const { world, points } = await kept(unheard, { strikes: [{ point, what: 'kill-daemon', forMs: 500 }] });
+    assert.ok(points.includes(point), point);
+    const launches = world.ledger.facts.flatMap((fact) =>
+      fact.kind === 'launched' ? `${fact.run.member} ${fact.inMaintenance}` : [],
+    );
+    assert.deepEqual([...new Set(launches)].slice(0, 2), ['m1 false', 'm2 true'], point);
+  }
+});
+
+test('a home that comes back does not bring back the maintenance that ended meanwhile', async () => {
+  const ended = [at(5_000, 'maintenance-on'), at(10_000, 'power-cut', 1, 40_000), at(45_000, 'maintenance-off', 2)];
+  assert.deepEqual(inMaintenance(await kept(ended)), [false, false]);
+});
+
+test('a member without the bucket cannot end a later maintenance than the one that it saw', async () => {
+  const stale = [at(5_000, 'maintenance-on'), at(10_000, 'no-bucket', 2, 20_000), at(25_000, 'maintenance-off', 2)];
+  assert.deepEqual(inMaintenance(await kept(stale)), [false, false]);
+  const anew = [at(12_000, 'maintenance-off'), at(16_000, 'maintenance-on')];
+  assert.deepEqual(inMaintenance(await kept([...stale, ...anew])), [true, true]);
+});

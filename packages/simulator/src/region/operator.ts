@@ -67,6 +67,10 @@ export class Operator {
         return void there()?.region.raiseFloor();
       case 'command':
         return void this.#command(service, machine);
+      case 'maintenance-on':
+        return void machine.disk.maintenance.set(service, `since ${this.#world.time.nowMs}`);
+      case 'maintenance-off':
+        return void machine.disk.maintenance.delete(service);
       case 'set-secret':
         return void machine.disk.secrets.get(service)?.stored.add(SECRET);
       case 'remove-secret':

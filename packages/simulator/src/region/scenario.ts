@@ -41,6 +41,8 @@ export type OperatorCommand =
   | 'declare-off'
   | 'raise-floor'
   | 'command'
+  | 'maintenance-on'
+  | 'maintenance-off'
   | 'set-secret'
   | 'remove-secret';
 

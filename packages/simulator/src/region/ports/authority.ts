@@ -1,10 +1,11 @@
 import type { HomePort } from '@idunn/authority';
-import { absent, type Digest, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
+import { absent, type Digest, isDigest, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Arrived, LocalService, OwnRestrictions, Services } from '@idunn/region';
 import { committed } from '../world/data.ts';
 import type { Target, Work } from '../world/disk.ts';
 import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
+import { fakeMaintenance } from './maintenance.ts';
 
 const RESTART_MS = 300;
 const MIGRATION_STEP_MS = 700;
@@ -63,11 +64,12 @@ export class FakeAuthority {
   readonly restrictions: OwnRestrictions = {
     read: async (shared) => {
       const { revoked } = this.#life.machine.disk;
-      return [...new Set([...revoked, ...Object.keys(shared)])].map((name) => ({
+      const builds = [...new Set([...revoked, ...Object.keys(shared).filter(isDigest)])].map((name) => ({
         name,
         found: revoked.has(name) ? seen({ text: 'revoked', strictness: 1 }) : absent,
         replace: async () => (await this.#life.attempt('adopt revocation', () => ok(this.revoke(name)))).ok,
       }));
+      return [...builds, ...fakeMaintenance(this.#life, shared)];
     },
     whyNot: async (_step, _service, { behind }) => [...behind.values()][0] ?? null,
   };
@@ -257,7 +259,7 @@ export class FakeAuthority {
       return refused(refusal('release-revoked', 'Its build is revoked.'));
     }
     if (machine.world.server?.grant(machine, service) === false) return no('A later home has its database.');
-    ledger.note({ kind: 'launched', ...about });
+    ledger.note({ kind: 'launched', ...about, inMaintenance: machine.disk.maintenance.has(service) });
     if (work.kind === 'deploy') ledger.note({ kind: 'handover', ...about });
     const program = this.#start(service, work.sealed.release);
     const startMs = dice.between(50, 600);

@@ -32,6 +32,8 @@ export interface Disk {
   readonly packages: Set<Digest>;
   /** The releases that this machine knows to be revoked. */
   readonly revoked: Set<string>;
+  /** The services that are in maintenance here. Each command has its own text. */
+  readonly maintenance: Map<string, string>;
   /** By service: the stamp under which this machine has its row in the database server. */
   readonly adopted: Map<string, number>;
   /** By service: the names of the stored secrets, and what this machine last sent or received. */
@@ -48,6 +50,7 @@ export const emptyDisk = (world: { readonly dice: Dice; readonly weather: Weathe
   targets: new Map(),
   packages: new Set(),
   revoked: new Set(),
+  maintenance: new Map(),
   adopted: new Map(),
   secrets: new Map(),
   kept: [],

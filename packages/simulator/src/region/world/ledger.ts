@@ -23,6 +23,7 @@ export type Fact =
       readonly run: Run;
       readonly service: string;
       readonly release: Digest;
+      readonly inMaintenance?: boolean;
     }
   /** Data was set aside as released, so it will be deleted without asking. */
   | { readonly kind: 'discarded'; readonly run: Run; readonly service: string; readonly data: Commit }

@@ -1,4 +1,4 @@
-import type { Digest } from '@idunn/kernel';
+import { type Digest, isDigest } from '@idunn/kernel';
 import {
   type BucketObject,
   type Claim,
@@ -46,7 +46,8 @@ export class ObjectStore {
       this.claims.set(claim.service, claim);
       this.#ledger.note({ kind: 'claim', by, service: claim.service, claim });
     } else if (key === KEYS.restrictions) {
-      this.#ledger.note({ kind: 'revoked', releases: Object.keys((decoded(bytes) as { entries: object }).entries) });
+      const names = Object.keys((decoded(bytes) as { entries: object }).entries);
+      this.#ledger.note({ kind: 'revoked', releases: names.filter(isDigest) });
     } else if (key.startsWith('ended/')) {
       const { member, run, ended } = decoded(bytes) as EndRecord;
       if (ended !== null) this.#ledger.note({ kind: 'proof', of: { member, run } });

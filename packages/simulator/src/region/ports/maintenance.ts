@@ -1,0 +1,20 @@
+import { ok, seen } from '@idunn/kernel';
+import type { OwnEntry, SharedRestrictions } from '@idunn/region';
+import type { DaemonLife } from '../world/life.ts';
+
+const PREFIX = 'maintenance/';
+const OFF = 'null';
+
+/** Like the daemon, has an entry for each service that is in maintenance here, or ever was in the region. */
+export function fakeMaintenance(life: DaemonLife, shared: SharedRestrictions): readonly OwnEntry[] {
+  const { maintenance } = life.machine.disk;
+  const ever = Object.keys(shared).flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : []));
+  return [...new Set([...maintenance.keys(), ...ever])].map((service) => ({
+    name: PREFIX + service,
+    found: seen({ text: maintenance.get(service) ?? OFF, strictness: Number(maintenance.has(service)) }),
+    async replace(text) {
+      const apply = (): unknown => (text === OFF ? maintenance.delete(service) : maintenance.set(service, text));
+      return (await life.attempt('adopt maintenance', () => ok(apply()))).ok;
+    },
+  }));
+}
