@@ -60,6 +60,36 @@ test('a service with a PostgreSQL store in a region', { skip: NO_REGION_DATABASE
     assert.match((await web1.run(['idunn', 'restore', 'orders', '--at', '5s'])).err, /no copy of orders/);
   });
 
+  const whyNotUp = async (): Promise<string> => {
+    const { out, err } = await web1.run(['idunn', 'up', 'orders']);
+    return (out + err).replaceAll(/\s+/g, ' ');
+  };
+  const bootWhileDown = async (damage: string): Promise<void> => {
+    await web1.sh('idunn down orders');
+    const { services } = await stage.until('orders is down', ({ services: [one] }) => one?.state === 'down');
+    await orders.sql(damage, 'idunn');
+    await web1.reboot();
+    await stage.until(
+      'web1 is back',
+      ({ services: [one] }) => one !== undefined && one.settled && one.stamp !== services[0]?.stamp,
+    );
+  };
+
+  await t.test('I15: a boot does not hide that the server went back in time', async () => {
+    await bootWhileDown(`UPDATE idunn.lease SET epoch = 0, claim = claim || '{"highestEpoch": 0}'`);
+    assert.match(await whyNotUp(), /a copy from before the last start.*--new-state/);
+    await web1.sh('idunn up orders --new-state');
+    await order(web2);
+  });
+
+  await t.test('I15: nor does a deployment after it replace a dropped database with an empty one', async () => {
+    await bootWhileDown('DROP DATABASE orders WITH (FORCE)');
+    assert.match(await whyNotUp(), /was dropped|"orders" does not exist/);
+    assert.deepEqual(await orders.sql("SELECT FROM pg_database WHERE datname = 'orders'", 'idunn'), []);
+    await web1.sh('idunn restore orders --from /srv/orders.tar.gz; idunn up orders');
+    await order(web2);
+  });
+
   await t.test('beside files it fails over after an end proof, with every row', async () => {
     await orders.commit({ recipe: UPLOADS });
     await web1.sh('idunn up orders');
