@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Fleet, makeFleet, type Ran } from '../tests/e2e/lib/fleet.ts';
 import { addNotes, type NotesTarget, notesServer } from '../tests/e2e/lib/notes.ts';
 import { documentedJobs, NO_SSHD, type Sshd, startSshd, type Variables } from '../tests/e2e/lib/sshd.ts';
-import { commandEntries } from '../tests/house/lib/surface/commands.ts';
+import { type Command, commandLine } from '../tests/house/lib/surface/commands.ts';
 import { type AskBridge, apiPaths, BRIDGE_COMMAND, rawClient, worksRemotely } from './lib/bridge.ts';
 import { claim, type Proof } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
@@ -27,6 +27,16 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   backup: ['notes'],
   'certificate renew': ['notes.test'],
   'env set': ['notes', 'MOOD=calm'],
+  'env unset': ['notes', 'MOOD'],
+  'domain add': ['notes', 'notes.test'],
+  'domain remove': ['notes', 'notes.test'],
+  'preview up': ['topic', '--service', 'notes'],
+  'preview reset': ['topic', '--service', 'notes'],
+  'preview down': ['topic', '--service', 'notes'],
+  'preview list': ['--service', 'notes'],
+  // The key may read the rollout of its own service.
+  'rollout status': ['ghostlight'],
+  scale: ['notes', '2'],
   logs: ['notes'],
   'maintenance off': ['notes'],
   plan: ['notes'],
@@ -173,13 +183,13 @@ class Trial {
 
   /** Each command by `--host` where it works so, and as the command of an ssh, which the key's line replaces. */
   async commands(quick: boolean): Promise<number> {
-    const all = Object.entries(await commandEntries()).map(([name, tree]) => ({
-      name: name.slice('idunn '.length),
-      tree,
-    }));
-    const lines = all.flatMap(({ name, tree }) => {
+    const all = commandsBelow(await commandLine());
+    const lines = all.flatMap(({ name, command }) => {
       if (!worksRemotely(name, []) || LEFT_OUT.has(name)) return [];
-      const words = Object.keys(tree).filter((key) => /^word \d$/.test(key));
+      // There is no recipe here from which a command could take its service.
+      const words = command.registeredArguments.filter(
+        ({ required, description }) => required || description.includes('this directory’s service'),
+      );
       return [[...name.split(' '), ...(WORDS[name] ?? words.map(() => 'notes'))]];
     });
     const others = [
@@ -255,6 +265,12 @@ class Trial {
     else this.through.push(what);
   }
 }
+
+const commandsBelow = ({ commands }: Command, above = ''): { name: string; command: Command }[] =>
+  commands.flatMap((command) => [
+    { name: above + command.name(), command },
+    ...commandsBelow(command, `${above}${command.name()} `),
+  ]);
 
 const upOf = (target: string): { kind: 'up'; operationId: string; target: string; ref: null } => ({
   kind: 'up',

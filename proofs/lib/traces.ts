@@ -18,11 +18,13 @@ const orNone = <T>(look: () => readonly T[]): readonly T[] => {
   }
 };
 
+const CACHE_TOPS = /^cache\/(?:git|git\/reader-\d+|exports|inputs|last-builds|tool-caches)$/;
+
 /** Every file and directory that Idunn has made for a fleet. Empty directories at the top of its own do not count. */
 export function filesOf({ work }: Fleet): readonly string[] {
   return readdirSync(work, { recursive: true, withFileTypes: true })
     .map((entry) => ({ path: relative(work, join(entry.parentPath, entry.name)), isDirectory: entry.isDirectory() }))
-    .filter(({ path, isDirectory }) => !(isDirectory && /^cache\/(?:git|git\/reader-\d+|exports|inputs)$/.test(path)))
+    .filter(({ path, isDirectory }) => !(isDirectory && CACHE_TOPS.test(path)))
     .map(({ path }) => `file ${path}`)
     .filter((line) => ![OPERATORS, SHARED].some((apart) => apart.test(line.slice('file '.length))));
 }
