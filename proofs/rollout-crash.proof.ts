@@ -55,6 +55,11 @@ async function run(fleet: Fleet, web: Canary, visitors: Visitors, trial: Trial) 
   if (state === 'preparing') await web.gate('start', 'closed');
   if (state === 'promoting') await web.gate('admission', 'closed');
   const transaction = await web.begin();
+  // Until then, a second process is the replay's copy of the new build.
+  await until(
+    async () => valueOf(await fleet.client.transaction(transaction)).phases,
+    (phases) => phases.some(({ phase }) => phase === 'candidate-started'),
+  );
   const candidate = (
     await until(
       () => web.pids(),
