@@ -100,7 +100,8 @@ test('with the default limit, files that cannot lie under an overlay are left ou
 for (const disk of [undefined, 'xfs', 'btrfs']) {
   const isKnown = () =>
     readFileSync('/proc/filesystems', 'utf8').includes(`\t${disk}\n`) && existsSync('/dev/loop-control');
-  const skip = disk !== undefined && !(IS_ROOT && isKnown() && spawnSync(`mkfs.${disk}`, ['-V']).status === 0);
+  const isAble = disk === undefined || (IS_ROOT && isKnown() && spawnSync(`mkfs.${disk}`, ['-V']).status === 0);
+  const skip = !isAble && `it needs root, mkfs.${disk}, and ${disk} in the kernel`;
   test(`I7: a large database is consistent while its program writes (${disk ?? 'any disk'})`, { skip }, async (t) => {
     const { volume, directory, file, copy } = place(t, disk);
     new DatabaseSync(file).exec('CREATE TABLE photos (bytes); INSERT INTO photos VALUES (zeroblob(8000000))');
