@@ -125,7 +125,9 @@ async function verify() {
     }
   }
   process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;
-  allJobs = SUITES.flatMap((suite) => jobsOf(suite, missing));
+  const listed = SUITES.flatMap((suite) => jobsOf(suite, missing));
+  // A job with nodes waits for all before it. In the middle of a run, it would leave the other places empty meanwhile.
+  allJobs = [...listed.filter((job) => !startsNodes(job)), ...listed.filter(startsNodes)];
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, interrupt);
 
   // Tests run built files, which must be of these sources.

@@ -93,9 +93,10 @@ export async function adopt(
   const inFile = await files.adopt(db.state, least);
   if (!inFile.ok) return inFile;
   const before = await readMarker(db.state);
+  if (!before.ok) return before;
   const row = await readRow(db);
   // Only the old marker shows that the server has gone back in time, so it stays until an operator decides (I15).
-  const known = before.ok && !hasMovedOn(before.value, row) ? before.value : null;
+  const known = hasMovedOn(before.value, row) ? null : before.value;
   const rewound = known && row && isEarlierCopy(known, row) ? lackOf(db.state, describe(db), known, row) : null;
   if (rewound !== null) return gone(db, rewound);
   const marker = { identity: row?.identity ?? 'none', claim: null, stamp: stampOfEpoch(least) };

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
 import { seen } from '@idunn/kernel';
+import { OWN_FILES } from '@idunn/kernel/state-files';
 import { roleOf } from '../names.ts';
 import type { Session } from '../port.ts';
 import { assertLockedOut, heldSite, holder, ownerClaim, SWAPPED, said, service, sql, WRITE } from './held.ts';
@@ -203,6 +206,14 @@ export function fleetTests(server: TestPostgres): void {
     }
     must(await lease.mark(state, 'anew'));
     assert.equal(must(await lease.adopt(state, 3_000_000))['db']?.epoch, 3_000_000);
+  });
+
+  test('I10: a home with an unreadable marker adopts the server only once that is accepted', async (t) => {
+    const { lease, state } = await heldSite(t, server);
+    await writeFile(join(state.root, `${OWN_FILES}postgres.json`), '{');
+    assert.match(said(await lease.adopt(state, 2_000_000)), /^store-unusable.*postgres\.json/);
+    must(await lease.mark(state, 'anew'));
+    assert.equal(must(await lease.adopt(state, 2_000_000))['db']?.epoch, 2_000_000);
   });
 
   test('a former home adopts again from a later one that never started', async (t) => {
