@@ -76,6 +76,8 @@ async function shopFleet(t: TestContext, kind: 'sqlite' | 'postgres' | 'mysql', 
   }
   async function start() {
     const child = fork(join(import.meta.dirname, 'lib/data-daemon.mjs'), [fleet.directory], { execArgv: [] });
+    // A wait for a message then fails at once. A test that kills the daemon leaves no exit code.
+    child.once('exit', (code) => code === null || child.emit('error', new Error(`the daemon exited with ${code}`)));
     await once(child, 'message');
     return child;
   }

@@ -154,7 +154,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
       (status) => status.route?.members.length === 0,
     );
     assert.equal(route?.absent?.[0]?.because, 'its process has ended');
-    assert.match((await fleet.idunn('status', 'notes')).out, /→ nobody\n.*has left: its process has ended/);
+    assert.match((await fleet.idunn('status', 'notes')).out, /→ nobody\n.*has left: its process has ended/s);
     assert.equal((await ask(`http://127.0.0.1:${port}`, '/')).status, 503);
   });
 });

@@ -124,7 +124,10 @@ for (const version of [undefined, 18]) {
     if (version !== undefined) return;
 
     test('PostGIS comes from the template, and an added row of its own is named', {
-      skip: !existsSync('/usr/share/doc/postgis') && !existsSync('/usr/share/postgresql/15/extension/postgis.control'),
+      skip:
+        !existsSync('/usr/share/doc/postgis') &&
+        !existsSync('/usr/share/postgresql/15/extension/postgis.control') &&
+        'PostGIS is not installed',
     }, async (t) => {
       await sqlAt(urlOf('template1'), 'CREATE EXTENSION postgis');
       const site = postgresBackups(t, server);

@@ -1,10 +1,11 @@
 // A daemon whose parent calls the functions of previews/data.ts by message. Its argument is the fleet's directory.
 import { homedir } from 'node:os';
-import { ownUser, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { ok, ownUser, randomIds, refused, risingId, systemClock, systemTimers } from '@idunn/kernel';
 
 const built = (name) => import(new URL(`../../../packages/daemon/dist/${name}.js`, import.meta.url).href);
 const modules = ['compose', 'context', 'file-log', 'machine', 'previews/data'];
 const [{ compose }, { openDaemonContext }, { fileLog }, { MACHINE }, data] = await Promise.all(modules.map(built));
+const { resultOf } = await built('new-service/add');
 
 function must(outcome) {
   if (!outcome.ok) throw new Error(outcome.refusal.reason);
@@ -17,8 +18,18 @@ const daemon = must(await compose(must(await openDaemonContext(process.argv[2], 
 must(await daemon.start());
 const deps = { ...daemon.parts.drafting, parts: daemon.parts };
 const rest = { by: { actor: 'test', tenant: 'local' }, signal: new AbortController().signal, progress() {} };
+
+async function run(target, action) {
+  const { engine } = daemon.parts;
+  const operationId = risingId(machine.ids, machine.clock, 'op');
+  const receipt = await engine.submit({ ...rest.by, ...action, target, operationId });
+  if (!receipt.ok) return receipt;
+  const { refusal } = await resultOf(engine, receipt.value.transaction);
+  return refusal ? refused(refusal) : ok(null);
+}
+
 process.on('message', ({ name, order }) => {
-  const asked = typeof order === 'string' ? order : { ...rest, ...order };
+  const asked = typeof order === 'string' ? order : { ...rest, ...order, run: (action) => run(order.into, action) };
   void data[name](deps, asked).then((outcome) => process.send(outcome));
 });
 process.on('disconnect', () => process.exit());
