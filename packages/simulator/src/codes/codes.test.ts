@@ -110,6 +110,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'release-retired': 'these courses bar no build; lives.test.ts reaches it',
   'release-unknown': 'these courses bar no build; lives.test.ts reaches it',
   'source-revoked': 'these courses bar no build; lives.test.ts reaches it',
+  'request-invalid': 'the answer to ids from a clock that is far ahead; preconditions.test.ts reaches it',
   'removal-frozen': 'the answer to a removal; down.test.ts reaches it',
   'removal-incomplete': 'an incident of a removal; down.test.ts reaches it',
   'target-being-removed': 'the answer during a removal; down.test.ts reaches it',
