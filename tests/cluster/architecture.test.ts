@@ -33,9 +33,12 @@ test('a package for another CPU than its image’s gets no pod', { skip }, async
   await writeFile(join(fleet.directory, 'policies/web.toml'), policy);
   await web.bind((text) => `policy = "web"\n${text}`);
 
+  const sets = async () => new Set((await fleet.namespace.list('replicasets')).map(({ metadata }) => metadata.name));
+  // The first build's set may still be draining.
+  const before = await sets();
   const { out, err } = await fleet.idunn('up', 'web');
   assert.match(out + err, new RegExp(`package-mismatch: .* is for ${OTHER_CPU}, and its image is ${process.arch}`));
-  assert.equal((await fleet.namespace.list('replicasets')).length, 1);
+  assert.deepEqual((await sets()).difference(before), new Set());
   await web.bind((text) => text.replace('"foreign"', '"own"'));
   await succeeds(fleet, 'up', 'web');
 });

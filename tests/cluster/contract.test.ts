@@ -148,7 +148,7 @@ async function jobHarnessOf(t: TestContext): Promise<JoinHarness> {
   const driver = harness.daemon();
   const launched = await minted(driver, harness.request());
   const handle = must(await driver.start(launched));
-  const state = { fence: 'sessions-ended', postgres: { variables: {} } } as StateContract;
+  const state = { fence: 'sessions-ended', stores: [], postgres: { variables: {} } } as unknown as StateContract;
   let holds = true;
   const swap = async () => {
     holds = false;

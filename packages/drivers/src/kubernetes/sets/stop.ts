@@ -43,11 +43,13 @@ export async function stopSet(context: ClusterContext, owner: SetOwner, graceMs:
   if (!listed.ok) return { kind: 'unknown', because: listed.refusal.reason };
   for (const pod of listed.value.items) await cluster.caughtUp('pods', pod);
   await cluster.shows(() => SET_KINDS.every((kind) => cluster.cached(kind).of(target, activation).every(isDeleted)));
+  // The set's deletion may reach a pod before the shorter grace does. Its kubelet then waits out the whole pause.
+  const reportMs = REPORT_MS + (graceSeconds < pause ? pause * 1_000 : 0);
   const isOverdue = ({ metadata }: KubePod): boolean =>
-    Date.parse(metadata.deletionTimestamp ?? '') + REPORT_MS < options.clock.wallMs();
+    Date.parse(metadata.deletionTimestamp ?? '') + reportMs < options.clock.wallMs();
   await cluster.until(
     () => left().every((pod) => isOnLostNode(pod) || isOverdue(pod)),
-    graceSeconds * 1_000 + REPORT_MS,
+    graceSeconds * 1_000 + reportMs,
   );
   return left().length === 0 ? { kind: 'gone', proof: 'tree-empty', forced: false } : { kind: 'parent-gone' };
 }
