@@ -26,6 +26,13 @@ test('a next home that is ready reads often, but not for ever', () => {
   assert.deepEqual([readEveryMs(ready, 0), readEveryMs(ready, 60_000)], [25, 250]);
 });
 
+test('a next home slows down only a little when its copy falls behind, and once the claim is open', () => {
+  const following = { stamp: 1, pace: 'close', state: 'current', problem: null } as const;
+  const behind = evidence({ ...claim, next: 'a' }, { following: { ...following, state: 'fetching' } });
+  const open = evidence({ ...claim, next: 'a', home: null, source: RELEASED }, { following });
+  assert.deepEqual([readEveryMs(behind, 0), readEveryMs(open, 0)], [250, 250]);
+});
+
 test('an old home reads often until the take, and is in the cut until the new home has settled', () => {
   const open = { ...aClaim('shop', 'a'), home: null, source: RELEASED };
   const taken = { ...open, home: claim.home, stamp: 2, settled: false };
