@@ -93,7 +93,8 @@ export async function adopt(
   const inFile = await files.adopt(db.state, least);
   if (!inFile.ok) return inFile;
   const before = await readMarker(db.state);
-  if (!before.ok) return before;
+  const remedy = 'Make that file readable. Or check that the server has the latest data, and delete the file.';
+  if (!before.ok) return refused({ ...before.refusal, remedy });
   const row = await readRow(db);
   // Only the old marker shows that the server has gone back in time, so it stays until an operator decides (I15).
   const known = hasMovedOn(before.value, row) ? null : before.value;

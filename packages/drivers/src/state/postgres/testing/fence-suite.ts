@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
@@ -208,11 +208,12 @@ export function fleetTests(server: TestPostgres): void {
     assert.equal(must(await lease.adopt(state, 3_000_000))['db']?.epoch, 3_000_000);
   });
 
-  test('I10: a home with an unreadable marker adopts the server only once that is accepted', async (t) => {
+  test('I10: a home with an unreadable marker adopts the server only once the file is deleted', async (t) => {
     const { lease, state } = await heldSite(t, server);
-    await writeFile(join(state.root, `${OWN_FILES}postgres.json`), '{');
-    assert.match(said(await lease.adopt(state, 2_000_000)), /^store-unusable.*postgres\.json/);
-    must(await lease.mark(state, 'anew'));
+    const marker = join(state.root, `${OWN_FILES}postgres.json`);
+    await writeFile(marker, '{');
+    assert.match(said(await lease.adopt(state, 2_000_000)), /^store-unusable.*postgres\.json.*delete the file/);
+    await rm(marker);
     assert.equal(must(await lease.adopt(state, 2_000_000))['db']?.epoch, 2_000_000);
   });
 
