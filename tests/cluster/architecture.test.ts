@@ -33,12 +33,13 @@ test('a package for another CPU than its image’s gets no pod', { skip }, async
   await writeFile(join(fleet.directory, 'policies/web.toml'), policy);
   await web.bind((text) => `policy = "web"\n${text}`);
 
-  const sets = async () => new Set((await fleet.namespace.list('replicasets')).map(({ metadata }) => metadata.name));
+  const sets = async () => (await fleet.namespace.list('replicasets')).map(({ metadata }) => metadata.name);
   // The first build's set may still be draining.
   const before = await sets();
   const { out, err } = await fleet.idunn('up', 'web');
   assert.match(out + err, new RegExp(`package-mismatch: .* is for ${OTHER_CPU}, and its image is ${process.arch}`));
-  assert.deepEqual((await sets()).difference(before), new Set());
+  const added = (await sets()).filter((name) => !before.includes(name));
+  assert.deepEqual(added, []);
   await web.bind((text) => text.replace('"foreign"', '"own"'));
   await succeeds(fleet, 'up', 'web');
 });
