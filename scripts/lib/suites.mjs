@@ -12,6 +12,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
 /**
  * What `npm run verify` can run. A suite is programs by argv, tests for Node's test runner, or the proofs. All run on
  * the repository's own Node. Suites are cut into jobs, which begin in this order and run side by side.
+ * Jobs that start Kubernetes nodes come last.
  *
  * @typedef {object} Suite
  * @property {string} name

@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { elfHeader, OTHER_CPU } from '../e2e/lib/foreign-code.ts';
+import { eventually } from './lib/admin.ts';
 import { succeeds } from './lib/commands.ts';
 import { enterCluster } from './lib/enter.ts';
 import { clusterFleet } from './lib/fleet.ts';
@@ -35,11 +36,10 @@ test('a package for another CPU than its image’s gets no pod', { skip }, async
 
   const sets = async () => (await fleet.namespace.list('replicasets')).map(({ metadata }) => metadata.name);
   // The first build's set may still be draining.
-  const before = await sets();
+  const before = await eventually(sets, (names) => names.length === 1);
   const { out, err } = await fleet.idunn('up', 'web');
   assert.match(out + err, new RegExp(`package-mismatch: .* is for ${OTHER_CPU}, and its image is ${process.arch}`));
-  const added = (await sets()).filter((name) => !before.includes(name));
-  assert.deepEqual(added, []);
+  assert.deepEqual(await sets(), before);
   await web.bind((text) => text.replace('"foreign"', '"own"'));
   await succeeds(fleet, 'up', 'web');
 });
