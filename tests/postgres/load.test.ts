@@ -50,7 +50,6 @@ const LENT = `${['a', 'b', 'c'].map((name) => `CREATE TABLE ${name} (); ALTER TA
 for (const version of [undefined, 18]) {
   describe(`PostgreSQL ${version ?? 'from Debian'}`, { skip: noPostgres(version) }, () => {
     let server: TestPostgres;
-    const path = process.env['PATH'];
     const urlOf = (database: string): string => server.superuserUrl.replace(/postgres$/, database);
     const run = (program: string, ...argv: string[]): Buffer =>
       execFileSync(join(server.bin, program), argv, { env: { PGPASSWORD: 'superuser-password' } });
@@ -61,13 +60,11 @@ for (const version of [undefined, 18]) {
         .replace(/\n+/g, '\n');
     before(async () => {
       server = await startPostgres({ version });
-      process.env['PATH'] = `${path}:${server.bin}`;
+      // `verify` runs the hooks of all suites side by side, so each only adds to the PATH.
+      process.env['PATH'] += `:${server.bin}`;
       await sqlAt(server.superuserUrl, 'CREATE ROLE reports; ALTER ROLE idunn BYPASSRLS');
     });
-    after(async () => {
-      process.env['PATH'] = path;
-      await server.stop();
-    });
+    after(() => server.stop());
 
     async function restore(t: TestContext, site: ReturnType<typeof postgresBackups>, file: string): Promise<string> {
       const driver = site.open();
