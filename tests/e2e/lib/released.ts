@@ -48,7 +48,10 @@ function compile(cwd: string, ...packages: readonly string[]): void {
   execFileSync(process.execPath, [compiler, '-b', '--noCheck', ...packages], { cwd });
 }
 
-/** Builds the whole release over this checkout's dependencies, once; answers its directory. */
+/**
+ * Builds the whole release over this checkout's dependencies, once; answers its directory. Tests share it, so none may
+ * compile in it later: that changes its build's name, and a fleet that was upgraded from it loses its way back.
+ */
 export function builtRelease(release: Release = RELEASE): string {
   const built = join(ROOT, '.released', release);
   if (existsSync(built)) return built;
@@ -63,7 +66,8 @@ export function builtRelease(release: Release = RELEASE): string {
     for (const name of readdirSync(join(draft, 'packages'))) {
       symlinkSync(`../../packages/${name}`, join(draft, 'node_modules/@idunn', name));
     }
-    compile(draft, 'packages/cli', 'packages/daemon', 'packages/workload');
+    const packages = ['cli', 'daemon', 'workload', 'agent'].map((name) => `packages/${name}`);
+    compile(draft, ...packages.filter((path) => existsSync(join(draft, path))));
     if (!existsSync(built)) renameSync(draft, built);
     return built;
   } finally {
@@ -101,7 +105,9 @@ export async function vendorReleasedSdk(fleet: Fleet, release: Release = RELEASE
 /** Writes an agent's folder whose one build is the release, not bundled. */
 export function writeReleasedAgent(folder: string, release: Release): void {
   const built = builtRelease(release);
-  if (!existsSync(join(built, 'packages/agent/dist/main.js'))) compile(built, 'packages/agent');
+  if (!existsSync(join(built, 'packages/agent/dist/main.js'))) {
+    throw new Error(`${built} has no agent. Delete that directory, and the test builds it again.`);
+  }
   cpSync(join(built, 'packages/agent/folder'), folder, { recursive: true });
   mkdirSync(join(folder, 'builds'));
   symlinkSync(built, join(folder, 'builds', release));
