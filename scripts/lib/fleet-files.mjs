@@ -14,11 +14,15 @@ const isFree = (port) =>
     server.listen({ host: '127.0.0.1', port, exclusive: true }, () => server.close(() => resolve(true)));
   });
 
+/** The size of `sun_path`. Node 20 pads a shorter name and later versions do not, so their names would differ. */
+const SOCKET_NAME_BYTES = 108;
+
 /** True when no other process has the block; it is then this one's until it ends. The kernel keeps the name. */
 const reserve = (from) =>
   new Promise((resolve) => {
     const server = createServer().unref();
-    server.once('error', () => resolve(false)).listen(`\0idunn-ports-${from}`, () => resolve(true));
+    const name = `\0idunn-ports-${from}`.padEnd(SOCKET_NAME_BYTES, '.');
+    server.once('error', () => resolve(false)).listen(name, () => resolve(true));
   });
 
 /** A block of free ports that no other test has, looked for from a place that the seed gives. */
