@@ -8,6 +8,7 @@ import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel
 import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { yieldToServices } from '../../system/background/priority.ts';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
+import { readArgv } from '../../system/linux/proc.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Pipes, StandardStream } from '../supervisor/joining.ts';
 import { closeEnds, openBothEnds } from './death-pipe.ts';
@@ -94,27 +95,22 @@ const unopened = (count: number): readonly 'ignore'[] => Array.from({ length: co
 
 const hasPid = (child: ChildProcess): child is ChildProcess & { readonly pid: number } => child.pid !== undefined;
 
-/** Polling for the wrapper's `exec`: the interval and the number of attempts. */
+/** Polling for the program's `exec`: the interval and the number of attempts. */
 const EXEC_LOOK_MS = 1;
 const EXEC_LOOKS = 1_000;
 
-/** Resolves when the last wrapper has exec'd the program or exited. */
-export function whenExeced(pid: number, wrappers: readonly (readonly string[])[], timers: Timers): Promise<void> {
-  const programs = wrappers.flatMap(([program]) => (program === undefined ? [] : [basename(program)]));
-  if (programs.length === 0) return Promise.resolve();
-  return new Promise((resolve) => {
-    const look = (left: number): void => {
-      if (left === 0 || !isStill(pid, programs)) resolve();
-      else timers.after(EXEC_LOOK_MS, () => look(left - 1));
-    };
-    look(EXEC_LOOKS);
-  });
+/** Resolves when /proc shows the program that the wrappers exec, or when the process has exited. */
+export async function whenExeced(pid: number, wrappers: readonly (readonly string[])[], timers: Timers): Promise<void> {
+  const names = wrappers.flatMap(([program]) => (program === undefined ? [] : [basename(program)]));
+  for (let looks = 0; looks < EXEC_LOOKS && (await isStarting(pid, names)); looks++) {
+    await new Promise<void>((resolve) => void timers.after(EXEC_LOOK_MS, resolve));
+  }
 }
 
-function isStill(pid: number, programs: readonly string[]): boolean {
+/** Whether the process is still a wrapper, or inside an `exec`: the kernel sets the executable before the argv. */
+async function isStarting(pid: number, wrappers: readonly string[]): Promise<boolean> {
   try {
-    const running = readlinkSync(`/proc/${pid}/exe`);
-    return programs.includes(basename(running));
+    return wrappers.includes(basename(readlinkSync(`/proc/${pid}/exe`))) || (await readArgv(pid)).length === 0;
   } catch {
     return false;
   }
