@@ -1,5 +1,5 @@
 import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
-import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import { type Outcome, ok, pause, refusal, refused, risingId } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { listRecords, readRecord } from '../records.ts';
@@ -39,7 +39,7 @@ export async function stopObserver(context: DaemonContext, engine: EngineApi, by
         refusal('fleet-not-down', `The observer has not stopped: ${view?.waitingOn?.what ?? view?.phase}.`),
       );
     }
-    await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+    await pause(timers, LOOK_MS);
   }
 }
 

@@ -1,4 +1,4 @@
-import { holdLock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { holdLock, type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 
 /** One router per state file. */
@@ -20,6 +20,6 @@ export async function takeLockAgain(stateFile: string, timers: Timers): Promise<
   for (let waitedMs = 0; ; waitedMs += LIMITS.takeBackEveryMs) {
     const lock = takeLock(stateFile);
     if (lock.ok || waitedMs >= LIMITS.takeBackMs) return lock;
-    await new Promise<void>((resolve) => void timers.after(LIMITS.takeBackEveryMs, resolve));
+    await pause(timers, LIMITS.takeBackEveryMs);
   }
 }

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { PassThrough, pipeline, type Readable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Exit } from '@idunn/authority';
-import { isErrno, messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
+import { isErrno, messageOf, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import { spawnWithoutFork } from '@idunn/kernel/spawn';
 import { yieldToServices } from '../../system/background/priority.ts';
 import { bornInside, type Hierarchy } from '../../system/linux/control-group.ts';
@@ -103,7 +103,7 @@ const EXEC_LOOKS = 1_000;
 export async function whenExeced(pid: number, wrappers: readonly (readonly string[])[], timers: Timers): Promise<void> {
   const names = wrappers.flatMap(([program]) => (program === undefined ? [] : [basename(program)]));
   for (let looks = 0; looks < EXEC_LOOKS && (await isStarting(pid, names)); looks++) {
-    await new Promise<void>((resolve) => void timers.after(EXEC_LOOK_MS, resolve));
+    await pause(timers, EXEC_LOOK_MS);
   }
 }
 

@@ -1,6 +1,16 @@
 import { readlink, stat } from 'node:fs/promises';
 import type { ProcessHandle } from '@idunn/authority';
-import { absent, type Digest, digestJson, type Evidence, messageOf, seen, type Timers, unknown } from '@idunn/kernel';
+import {
+  absent,
+  type Digest,
+  digestJson,
+  type Evidence,
+  messageOf,
+  pause,
+  seen,
+  type Timers,
+  unknown,
+} from '@idunn/kernel';
 import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '../../system/linux/identity.ts';
 import type { FileDigests } from './file-digests.ts';
@@ -33,7 +43,7 @@ export async function observeProcess(
   const { argv, gate } = observed.value;
   if (argv === ticket.argv || gate !== undefined) return observed;
   // Check again, so that a short-lived wrapper is not reported as the wrong program.
-  await new Promise<void>((resolve) => void context.timers.after(PASSING_MS, resolve));
+  await pause(context.timers, PASSING_MS);
   const again = await look(handle, ticket, context);
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
     ? unknown('its start script is on the way to its program')

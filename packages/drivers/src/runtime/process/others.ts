@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Timers } from '@idunn/kernel';
+import { pause, type Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
 import { type Hierarchy, members } from '../../system/linux/control-group.ts';
 import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
@@ -27,7 +27,7 @@ export async function endAll(
   const remaining = (): readonly ProcessIdentity[] =>
     living.filter((identity) => vital(identity, from).kind !== 'absent');
   for (let waitedMs = 0; waitedMs < killMs && remaining().length > 0; waitedMs += LOOK_MS) {
-    await new Promise<void>((resolve) => void timers.after(LOOK_MS, resolve));
+    await pause(timers, LOOK_MS);
   }
   const left = remaining();
   return { ended: living.filter((identity) => !left.includes(identity)), left };

@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { ReadStream } from 'node:tty';
-import { isErrno, type Timers } from '@idunn/kernel';
+import { isErrno, pause, type Timers } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { WindowSize } from '../../supervisor/executing.ts';
@@ -46,7 +46,7 @@ export function openTerminal(size: WindowSize, runs: RunsAs | null, timers: Time
         at += writeSync(master, bytes, at);
       } catch (error) {
         if (!isErrno(error, 'EAGAIN')) return false;
-        await new Promise<void>((resolve) => void timers.after(RETRY_MS, resolve));
+        await pause(timers, RETRY_MS);
       }
     }
     return true;

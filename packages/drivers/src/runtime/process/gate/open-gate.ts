@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { ProcessHandle } from '@idunn/authority';
-import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
 import { type Standpoint, vital } from '../../../system/linux/identity.ts';
 import { reach } from '../../channel/reach.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -55,7 +55,7 @@ export async function whenGateStateKnown(handle: ProcessHandle, context: GateCon
     const stands = await gateStateOf(identity.pid, ticket, context.files).catch(() => null);
     if (alive.kind === 'seen' && stands?.kind === 'seen') return ok(stands.value.standing);
     if (waitedMs >= GATE_MS) return closed(handle, 'the process cannot be identified');
-    await new Promise<void>((resolve) => void context.timers.after(LOOK_MS, resolve));
+    await pause(context.timers, LOOK_MS);
   }
 }
 
