@@ -6,12 +6,14 @@ export type ListenerOwner = 'nobody' | 'own' | 'foreign';
 
 /** `__SO_ACCEPTCON` of /proc/net/unix: the socket listens. */
 const ACCEPTS_CONNECTIONS = 0x10000;
+/** The flags, the inode and the path in a line of that file. */
+const SOCKET_LINE = /^\S+ \S+ \S+ (\S+) \S+ \S+ +(\d+) (.+)$/;
 
 /** Inodes of the sockets that listen, by the path that they were bound to. */
 export function parseListeners(text: string): ReadonlyMap<string, readonly string[]> {
   const listeners = new Map<string, string[]>();
   for (const line of text.split('\n')) {
-    const fields = /^\S+ \S+ \S+ (\S+) \S+ \S+ +(\d+) (.+)$/.exec(line);
+    const fields = SOCKET_LINE.exec(line);
     if (fields === null) continue;
     const [, flags = '0', inode = '', path = ''] = fields;
     if ((Number.parseInt(flags, 16) & ACCEPTS_CONNECTIONS) === 0) continue;
@@ -22,9 +24,16 @@ export function parseListeners(text: string): ReadonlyMap<string, readonly strin
 
 const listeners = sharedRead(async () => parseListeners(await readFile('/proc/net/unix', 'utf8')));
 
-/** The paths of listening sockets in this network namespace. Any process can choose them, and some no longer exist. */
-export const listeningPaths = async (): Promise<readonly string[]> =>
-  [...(await listeners()).keys()].filter((path) => path.startsWith('/'));
+/**
+ * The paths of this network namespace's sockets, also of those that take datagrams. Any process can choose them, and
+ * some no longer exist.
+ */
+export async function boundPaths(): Promise<readonly string[]> {
+  const lines = (await readFile('/proc/net/unix', 'utf8')).split('\n');
+  return [...new Set(lines.flatMap((line) => SOCKET_LINE.exec(line)?.[3] ?? []))].filter((path) =>
+    path.startsWith('/'),
+  );
+}
 
 /**
  * Whether the process owns every listener on a socket path; an unlinked and replaced one still shows. Another user can

@@ -66,14 +66,16 @@ async function stepSandboxCheck(linux: LinuxDrivers, bound: readonly string[]): 
 /** The sandbox of a rehearsal keeps the candidate away from the live state. */
 async function rehearsalCheck(linux: LinuxDrivers, stateful: readonly string[]): Promise<HostCheck> {
   const check = 'rehearsals';
-  const tried = await linux.rehearsalSandbox();
+  const tried = await linux.tryCopySandbox();
+  if (tried.ok && tried.value.hasOverlays) {
+    const detail = 'the sandbox works: on a copy, an app reaches no live data, network, socket or named pipe';
+    return { check, verdict: 'good', detail, remedy: null };
+  }
   if (tried.ok) {
-    return {
-      check,
-      verdict: 'good',
-      detail: 'a build is tried on a copy, and cannot reach the live data',
-      remedy: null,
-    };
+    const detail = 'the sandbox works, but without overlays: on a copy, an app can reach named pipes and new sockets';
+    const remedy =
+      'Keep those in /run or /tmp, which the sandbox hides. Or run Idunn as root, on a kernel with overlayfs.';
+    return { check, verdict: 'note', detail, remedy };
   }
   const { reason, remedy } = tried.refusal;
   const detail =

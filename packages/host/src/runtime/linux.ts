@@ -11,6 +11,7 @@ import {
   findBubblewrap,
   moveToScope,
   type ProcessDriver,
+  tryCopySandbox,
   trySandbox,
   whyNotIsolated,
 } from '@idunn/drivers';
@@ -75,6 +76,7 @@ export async function openLinuxRuntime(context: RuntimeContext): Promise<LinuxRu
       steps,
       rehearsalSandbox,
       containers,
+      tryCopySandbox: () => tryCopySandbox(rehearsalSandbox, hidden()),
       trySandbox: () => trySandbox({ fleet: name, bubblewrap, delegated, uid, timers }),
       whyNotIsolated: () => whyNotIsolated({ bubblewrap }, workload.endsProvable),
       tryDriver: managers.tryDriver,

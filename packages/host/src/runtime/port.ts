@@ -1,5 +1,6 @@
 import type {
   BubblewrapRunnerOptions,
+  CopySandbox,
   DriverTrial,
   FindSandbox,
   ProcessDriver,
@@ -47,6 +48,7 @@ export interface LinuxDrivers {
   readonly rehearsalSandbox: FindSandbox;
   readonly containers: Containers;
   /** Starts a real sandbox, as the runner of a step would. */
+  tryCopySandbox(): Promise<Outcome<CopySandbox>>;
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
   readonly whyNotIsolated: () => Promise<Refusal | null>;
   /** Checks that the program behind a driver is there and usable. */

@@ -1,6 +1,7 @@
-import { dirname } from 'node:path';
+import type { Shown } from '../../system/sandbox/mounts.ts';
+import { emptied, type Mount, OWN_PROC_AND_DEV, readOnly, writable } from '../../system/sandbox/mounts.ts';
 import { MADE_FILES, PLACES, STEP_USER } from '../../system/sandbox/places.ts';
-import { isBelow, type Shown } from '../../system/sandbox/view.ts';
+import { NO_CAPABILITIES, type Sandbox, TO_CHANGE_USER } from '../../system/sandbox/sandbox.ts';
 
 /** Descriptors that bubblewrap is started with, beyond the standard three. */
 export const DESCRIPTORS = { words: 3, status: 4, seccomp: 5, made: 6 } as const;
@@ -24,88 +25,34 @@ export interface SandboxContext {
   readonly filtered: boolean;
 }
 
-/** Bubblewrap's arguments. They are passed through a pipe, so that no environment value appears in a command line. */
-export function sandboxWords(context: SandboxContext): string[] {
+/** The sandbox of a build step. It can write only to its stage. */
+export function stepSandbox(context: SandboxContext): Sandbox {
   const { privilege, shown, stage, directory, environment, filtered } = context;
   const devices = context.devices?.paths ?? [];
-  const environmentWords = Object.entries(environment).map(([name, value]) => ['--setenv', name, value]);
-  const made = Object.keys(MADE_FILES).map((path, index) => [
-    '--perms',
-    '0444',
-    '--ro-bind-data',
-    String(DESCRIPTORS.made + index),
-    path,
-  ]);
-  return [
-    separation(privilege),
-    ['--die-with-parent', '--new-session', '--clearenv', '--hostname', 'sandbox'],
-    ['--json-status-fd', String(DESCRIPTORS.status)],
-    filtered ? ['--seccomp', String(DESCRIPTORS.seccomp)] : [],
-    ...environmentWords,
-    // First, because the tools of a fleet in /tmp are mounted inside it.
-    ['--bind', stage.temporary, PLACES.temporary],
-    directories([...shown.map(({ destination }) => destination), ...Object.keys(MADE_FILES), PLACES.tree]),
-    ...shown.map(shownWords),
-    ...made,
-    ['--proc', '/proc', '--dev', '/dev', '--perms', '1777', '--tmpfs', '/dev/shm'],
-    directories(devices),
-    ...devices.map((path) => ['--dev-bind', path, path]),
-    ['--remount-ro', '/dev'],
-    ['--bind', stage.tree, PLACES.tree],
-    ['--bind', stage.home, PLACES.home],
-    ['--ro-bind', stage.inputs, PLACES.inputs],
-    ['--remount-ro', '/', '--chdir', directory === '' ? PLACES.tree : `${PLACES.tree}/${directory}`],
-  ].flat();
-}
-
-/** Creates the parent directories of the mount points, which bubblewrap would make accessible only to its own user. */
-function directories(places: readonly string[]): readonly string[] {
-  const above = new Set<string>();
-  for (const place of places) for (let at = dirname(place); at !== '/'; at = dirname(at)) above.add(at);
-  const mounted = (path: string): boolean => places.some((place) => isBelow(path, place));
-  return [...above]
-    .filter((path) => !mounted(path))
-    .toSorted()
-    .flatMap((path) => ['--perms', '0755', '--dir', path]);
-}
-
-function separation(privilege: Privilege): readonly string[] {
-  switch (privilege) {
-    case 'root':
-      return [...NAMESPACES, '--cap-drop', 'ALL', ...KEPT_FOR_A_MOMENT.flatMap((name) => ['--cap-add', name])];
-    case 'user-namespace':
-      return [
-        '--unshare-all',
-        '--unshare-user',
-        '--disable-userns',
-        '--cap-drop',
-        'ALL',
-        '--uid',
-        String(STEP_USER.uid),
-        '--gid',
-        String(STEP_USER.gid),
-      ];
-  }
-}
-
-const NAMESPACES = ['--unshare-ipc', '--unshare-pid', '--unshare-net', '--unshare-uts', '--unshare-cgroup-try'];
-
-/**
- * Needed to enter the tree, which only its user can access, and for `becomeNobody`, which then drops all capabilities.
- */
-const KEPT_FOR_A_MOMENT = ['CAP_DAC_READ_SEARCH', 'CAP_SETUID', 'CAP_SETGID'];
-
-function shownWords(shown: Shown): readonly string[] {
-  switch (shown.kind) {
-    case 'read-only':
-      return ['--ro-bind', shown.source, shown.destination];
-    case 'link':
-      return ['--symlink', shown.target, shown.destination];
-    case 'cover':
-      return shown.what === 'file'
-        ? ['--ro-bind', '/dev/null', shown.destination]
-        : ['--perms', '0755', '--tmpfs', shown.destination, '--remount-ro', shown.destination];
-  }
+  return {
+    namespaces: ['pid', 'ipc', 'net', 'uts', 'cgroup-try'],
+    capabilities: privilege === 'root' ? TO_CHANGE_USER : NO_CAPABILITIES,
+    mounts: [
+      emptied('/'),
+      writable(PLACES.temporary, stage.temporary),
+      ...shown,
+      ...Object.keys(MADE_FILES).map(
+        (destination, index): Mount => ({ kind: 'text', descriptor: DESCRIPTORS.made + index, destination }),
+      ),
+      ...OWN_PROC_AND_DEV,
+      ...devices.map((path): Mount => ({ kind: 'with-devices', source: path, destination: path })),
+      writable(PLACES.tree, stage.tree),
+      writable(PLACES.home, stage.home),
+      readOnly(PLACES.inputs, stage.inputs),
+    ],
+    cwd: directory === '' ? PLACES.tree : `${PLACES.tree}/${directory}`,
+    step: {
+      environment,
+      mapsUser: privilege === 'user-namespace',
+      statusDescriptor: DESCRIPTORS.status,
+      seccompDescriptor: filtered ? DESCRIPTORS.seccomp : null,
+    },
+  };
 }
 
 /** The command prefix that drops the remaining privileges and all capabilities. */

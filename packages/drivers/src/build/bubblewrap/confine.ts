@@ -4,7 +4,8 @@ import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@id
 import type { BubblewrapGrant, StepLimits } from '@idunn/release';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { installationsOf } from '../../system/sandbox/installations.ts';
-import { covers, placeProgram, type Shown, systemView } from '../../system/sandbox/view.ts';
+import type { Shown } from '../../system/sandbox/mounts.ts';
+import { covers, placeProgram, systemView } from '../../system/sandbox/view.ts';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
 import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
 import { stepMark, stepRun } from '../runner/environment.ts';

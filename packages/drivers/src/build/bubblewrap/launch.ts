@@ -1,8 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { backgroundWork, onlyThese, withNothing } from '@idunn/kernel/helper';
+import { outsideProfile } from '../../system/sandbox/apparmor.ts';
 import { MADE_FILES } from '../../system/sandbox/places.ts';
-import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, sandboxWords } from './argv.ts';
+import { sandboxArguments } from '../../system/sandbox/sandbox.ts';
+import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, stepSandbox } from './argv.ts';
 import type { StepGroup } from './group.ts';
 import { readStatus, type SandboxStatus } from './status.ts';
 
@@ -26,13 +28,15 @@ export function launchSandbox(
   command: readonly string[],
   { group, mark }: { readonly group: StepGroup; readonly mark: Readonly<Record<string, string>> },
 ): Launched {
-  const words = sandboxWords({ ...context, privilege, filtered: seccomp !== null });
+  // The arguments go through a pipe, so that no environment value appears in a command line.
+  const words = sandboxArguments(stepSandbox({ ...context, privilege, filtered: seccomp !== null }));
+  const [program, ...first] = outsideProfile(bubblewrap);
   const asNobody = becomeNobody(privilege, context.devices?.groups);
   const made = Object.values(MADE_FILES);
   const pipes = made.map(() => 'pipe' as const);
   const child = withNothing((nothing) =>
     group.inside(() =>
-      spawn(bubblewrap, ['--args', String(DESCRIPTORS.words), '--', ...asNobody, ...command], {
+      spawn(program, [...first, '--args', String(DESCRIPTORS.words), '--', ...asNobody, ...command], {
         // The mark identifies the launcher. The program's own environment comes from bubblewrap's arguments.
         env: mark,
         cwd: '/',

@@ -4,7 +4,8 @@ import type { StepLimits } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { whyUnable } from '../../system/sandbox/unable.ts';
 import { systemView } from '../../system/sandbox/view.ts';
-import { type Privilege } from './argv.ts';
+import { exitOf } from '../runner/confinement.ts';
+import type { Privilege } from './argv.ts';
 import { findGroupDeps, StepGroup } from './group.ts';
 import { launchSandbox } from './launch.ts';
 import { seccompFilter } from './seccomp.ts';
@@ -53,18 +54,19 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   const made = group.make(NONE);
   if (!made.ok) return made;
   const context = { shown: await systemView(), stage: NOWHERE, directory: '', environment: {} };
-  const { child, status } = launchSandbox({ bubblewrap, privilege, seccomp }, context, ['/usr/bin/true'], {
+  const { child } = launchSandbox({ bubblewrap, privilege, seccomp }, context, ['/usr/bin/true'], {
     group,
     mark: {},
   });
+  const exit = exitOf(child);
   const cancel = timers.after(TRIAL_MS, () => child.kill('SIGKILL'));
   child.stdout?.resume();
   const said = child.stderr === null ? '' : await text(child.stderr).catch(() => '');
-  const began = await status.began;
+  const { code } = await exit;
   cancel();
   await group.empty(timers);
   group.remove();
-  if (began) return ok({ limits, filtered: seccomp !== null });
+  if (code === 0) return ok({ limits, filtered: seccomp !== null });
   return refused(await whyUnable(bubblewrap, trial.uid, said));
 }
 

@@ -4,8 +4,9 @@ import { type ContainerSpec, confined } from '../../runtime/containers/index.ts'
 import { ownNode } from '../../runtime/containers/own-node.ts';
 import { KILLED_FIRST } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
+import type { Shown } from '../../system/sandbox/mounts.ts';
 import { PLACES } from '../../system/sandbox/places.ts';
-import { covers, type Shown } from '../../system/sandbox/view.ts';
+import { covers } from '../../system/sandbox/view.ts';
 import { egressShown, throughEgress } from '../bubblewrap/egress/inside.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { environmentInside, limitsBeside } from '../runner/confined.ts';

@@ -1,4 +1,5 @@
-import { dirname } from 'node:path';
+import { emptied, readOnly, WHOLE_MACHINE, writable } from '../../system/sandbox/mounts.ts';
+import { sandboxCommand, TO_CHANGE_USER } from '../../system/sandbox/sandbox.ts';
 import { userWords } from '../../system/user/setpriv.ts';
 import type { ReaderAccount } from './reader.ts';
 
@@ -24,12 +25,6 @@ export interface Way {
 }
 
 /**
- * The capabilities that `setpriv` needs to switch user, and that bubblewrap needs to enter a directory that only that
- * user may enter. All are dropped afterwards.
- */
-const KEPT_FOR_A_MOMENT = ['CAP_SETUID', 'CAP_SETGID', 'CAP_SETPCAP', 'CAP_DAC_READ_SEARCH'];
-
-/**
  * The command prefix that runs git in its own mount namespace. There, each closed directory is replaced by an empty one
  * that contains only the exposed path. Git runs as the reader and cannot gain privileges. Nothing changes outside the
  * namespace.
@@ -39,22 +34,15 @@ export function openingWords(
   openings: readonly Opening[],
   { uid, gid }: Pick<ReaderAccount, 'uid' | 'gid'>,
 ): readonly string[] {
-  const closed = new Set(openings.map((opening) => opening.closed));
-  const between = new Set(openings.flatMap(directoriesBetween));
-  return [
-    [bubblewrap, '--die-with-parent', '--dev-bind', '/', '/'],
-    [...closed].flatMap((directory) => ['--perms', '0755', '--tmpfs', directory]),
-    // Bubblewrap would make these directories accessible only to root.
-    [...between].flatMap((directory) => ['--perms', '0755', '--dir', directory]),
-    openings.flatMap(({ shown, writable }) => [writable ? '--bind' : '--ro-bind', shown, shown]),
-    [...closed].flatMap((directory) => ['--remount-ro', directory]),
-    ['--cap-drop', 'ALL', ...KEPT_FOR_A_MOMENT.flatMap((name) => ['--cap-add', name]), '--'],
-    userWords({ uid, gid, stateGid: null }),
-  ].flat();
-}
-
-function directoriesBetween({ closed, shown }: Opening): readonly string[] {
-  const between: string[] = [];
-  for (let at = dirname(shown); at !== closed; at = dirname(at)) between.unshift(at);
-  return between;
+  const prefix = sandboxCommand(bubblewrap, {
+    namespaces: [],
+    // With SETPCAP, `setpriv` also empties the bounding set.
+    capabilities: { only: [...TO_CHANGE_USER.only, 'SETPCAP'] },
+    mounts: [
+      WHOLE_MACHINE,
+      ...openings.map(({ closed }) => emptied(closed)),
+      ...openings.map((opening) => (opening.writable ? writable : readOnly)(opening.shown)),
+    ],
+  });
+  return [...prefix, ...userWords({ uid, gid, stateGid: null })];
 }

@@ -1,9 +1,9 @@
 import type { LeasePort } from '@idunn/authority';
 import type { DigestMemo } from '@idunn/release';
 import type { Bubblewrap } from '../../system/sandbox/find.ts';
+import type { FindSandbox } from '../../system/sandbox/probe.ts';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
 import type { Managers } from '../supervisor/manager.ts';
-import type { FindSandbox } from './rehearsal/sandbox.ts';
 
 /** The options of the process driver. Paths are absolute and local. */
 export interface ProcessDriverOptions extends WorkloadDriverOptions {

@@ -107,6 +107,8 @@ export interface Isolation {
   readonly network: boolean;
   /** Directories, files and sockets of the machine that it must not reach. `paths` are shown all the same. */
   readonly hidden: readonly string[];
+  /** Read-only views of the machine's directories, in which no socket or named pipe leads anywhere. */
+  readonly overlays?: readonly Omit<Bind, 'writable'>[];
 }
 
 /** A bind mount. Its source is a host path, unaffected by the other mounts. */

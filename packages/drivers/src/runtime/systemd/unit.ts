@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Protection, ResourceLimits, SystemdContract } from '@idunn/release';
+import { isBelow } from '../../system/sandbox/view.ts';
 import type { ActivationFiles } from '../activations/activation-directory.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import type { UnitProperty } from './bus.ts';
@@ -113,6 +114,10 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
   // Mount the credentials at the path where every driver puts secrets.
   const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
   const users = isolation === undefined ? [] : [[USER_DATABASE, USER_DATABASE, true, MS_REC]];
+  const overlays = (isolation?.overlays ?? [])
+    .filter(({ destination }) => !isCovered(`${destination}/`, relaxed) && !UNSAFE_IN_UNIT.test(destination))
+    .filter(({ destination }) => !mounts.some((mount) => isBelow(destination, mount.destination)))
+    .map(({ source, destination }) => bind(source, destination));
   const hasOwnDevices = !relaxed.includes('private-devices');
   const admitted = hasOwnDevices ? devices : [];
   const lists: readonly (readonly [string, string, readonly unknown[]])[] = [
@@ -121,7 +126,11 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
     // The binding may have relaxed protect-system.
     ['ReadOnlyPaths', 'as', attached?.isReadOnly === true ? paths.read : []],
     ['BindPaths', 'a(ssbt)', [...uncovered(paths.write), ...mounted(true), ...admitted.map((path) => bind(path))]],
-    ['BindReadOnlyPaths', 'a(ssbt)', [...uncovered(paths.read), ...mounted(false), ...credentials, ...users]],
+    [
+      'BindReadOnlyPaths',
+      'a(ssbt)',
+      [...overlays, ...uncovered(paths.read), ...mounted(false), ...credentials, ...users],
+    ],
     ['TemporaryFileSystem', 'a(ss)', emptied.map((path) => [path, 'ro'])],
     ['InaccessiblePaths', 'as', hidden.filter((path) => !emptied.includes(path)).map((path) => `-${path}`)],
     ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],

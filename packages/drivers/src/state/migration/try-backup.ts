@@ -4,6 +4,7 @@ import { type Digest, messageOf, type Outcome, ok, type Refusal, refusal, refuse
 import { inLocalContainer, isServerKind, type Plan } from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { unlinkIfThere } from '../../system/files.ts';
+import { channelInGrants } from '../../system/sandbox/granted-channels.ts';
 import { withOwnerFirst } from '../../system/user/choose.ts';
 import { letPass } from '../../system/user/give.ts';
 import { type BackupCounts, uncompared, whyCountsDiffer } from '../backups/counts.ts';
@@ -186,6 +187,8 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   if ((await deps.programs.confinementOf(plan)) === 'nothing') {
     return unstarted('Nothing here can keep it from the network: install bubblewrap, and run idunn doctor.');
   }
+  const reachable = await channelInGrants(plan.launch);
+  if (reachable !== null) return unstarted(`On old data it could repeat its work through ${reachable}.`);
   const { network, ...offline } = rehearsal;
   await letPass(dirname(directory));
   const build = { requestId: id, target, release, launch: withOwnerFirst(plan.launch, state), health, state };

@@ -107,12 +107,14 @@ export function launchServer(
   signal: AbortSignal,
 ): AsyncDisposable & { readonly ready: Promise<void> } {
   const [first = '', ...words] = [...sandbox, SETPRIV, `--pdeathsig=${endedBy}`, ...userWords(serverUser()).slice(1)];
+  // A sandbox ends with all its processes and their shared memory, and SIGQUIT would make bubblewrap dump core.
+  const killSignal = sandbox.length > 0 ? 'SIGKILL' : (`SIG${endedBy}` as const);
   const child = spawn(first, [...words, ...argv], {
     cwd: '/',
     env: { LC_ALL: 'C' },
     stdio: ['ignore', 'ignore', 'pipe'],
     signal,
-    killSignal: `SIG${endedBy}`,
+    killSignal,
   });
   backgroundWork.getStore()?.addChild(child);
   const closed = new Promise((resolve) => child.once('close', resolve));
@@ -128,7 +130,7 @@ export function launchServer(
   return {
     ready,
     async [Symbol.asyncDispose]() {
-      child.kill(`SIG${endedBy}`);
+      child.kill(killSignal);
       await closed;
     },
   };

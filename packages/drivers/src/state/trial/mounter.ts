@@ -5,11 +5,12 @@ import { createInterface } from 'node:readline';
 import { messageOf } from '@idunn/kernel';
 import { libc, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
+import { overlayMachine } from '../../system/sandbox/machine-overlays.ts';
 import type { Overlay } from '../copy/copy-orders.ts';
-import { DETACH, MOUNTED, type OverlaidCopy } from './overlays.ts';
+import { DETACH, type MounterAnswer, mountPoints, type OverlaidCopy, type OverlayRequest } from './overlays.ts';
 
 /*
- * Mounts the overlays of a copy, and keeps them until its input ends, as it does when the daemon dies.
+ * Mounts the overlays of a copy and of the machine, and keeps them until its input ends, as it does when the daemon dies.
  *
  * The live store is the lowest layer, which the kernel never writes. The incumbent does, and the kernel's manual says
  * that the view is then undefined, without a crash or deadlock. A file may thus look older or newer than the copy.
@@ -23,12 +24,18 @@ const mounted: string[] = [];
 process.on('exit', () => mounted.forEach((path) => libc()?.umount2(path, DETACH)));
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => process.exit(1));
 for await (const line of createInterface(process.stdin)) {
+  console.log(JSON.stringify(mountAll(JSON.parse(line) as OverlayRequest)));
+}
+
+function mountAll({ copy, machine }: OverlayRequest): MounterAnswer {
   try {
-    const copy = JSON.parse(line) as OverlaidCopy;
-    for (const overlay of copy.overlays) mount(copy, overlay);
-    console.log(MOUNTED);
+    const points = mountPoints();
+    if (copy !== undefined) for (const overlay of copy.overlays) mount(copy, overlay);
+    if (machine === undefined) return { machine: [] };
+    mounted.push(machine.directory);
+    return { machine: overlayMachine(machine, points) };
   } catch (error) {
-    console.log(messageOf(error));
+    return { error: messageOf(error) };
   }
 }
 

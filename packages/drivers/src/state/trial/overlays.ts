@@ -4,6 +4,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
+import type { MachineOverlayRequest } from '../../system/sandbox/machine-overlays.ts';
+import type { Shown } from '../../system/sandbox/mounts.ts';
 import type { Overlay } from '../copy/copy-orders.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
 
@@ -12,7 +14,6 @@ const MOUNTER = new URL(import.meta.url.endsWith('.ts') ? './mounter.ts' : './mo
 const [UNSHARE, NSENTER] = ['/usr/bin/unshare', '/usr/bin/nsenter'];
 const MOUNTING_MS = 30_000;
 
-export const MOUNTED = 'mounted';
 export const NOT_MOUNTED = 'The overlay for the rehearsal was not mounted';
 /** `MNT_DETACH | UMOUNT_NOFOLLOW` */
 export const DETACH = 10;
@@ -24,6 +25,14 @@ export interface OverlaidCopy {
   readonly live: string;
   readonly overlays: readonly Overlay[];
 }
+
+/** What the mounter is to mount. */
+export interface OverlayRequest {
+  readonly copy: OverlaidCopy | undefined;
+  readonly machine?: MachineOverlayRequest;
+}
+
+export type MounterAnswer = { readonly machine: readonly Shown[] } | { readonly error: string };
 
 /** What keeps a program from the live state. With `nothing`, a link among the live files could lead it there. */
 export type ConfinedBy = 'sandbox' | 'manager' | 'nothing';
@@ -45,14 +54,17 @@ export function mayOverlay(confinement: ConfinedBy): boolean {
 /**
  * Runs a program while the copy's overlays are mounted. A sandbox starts behind the argv prefix `enter`, in a private
  * mount namespace that ends with its processes. For a manager, the mounter unmounts when the daemon ends (I6).
+ * If the machine cannot be overlaid, the program runs all the same, and `machine` is empty.
  */
 export async function withOverlays<T>(
-  copy: OverlaidCopy | undefined,
+  request: OverlayRequest,
   confinement: ConfinedBy,
-  run: (enter: readonly string[]) => Promise<Outcome<T>>,
+  run: (enter: readonly string[], machine: readonly Shown[]) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  if (copy === undefined || copy.overlays.length === 0) return run([]);
-  if (!mayOverlay(confinement)) return notMounted('the program would not be confined');
+  const isRequired = request.copy !== undefined && request.copy.overlays.length > 0;
+  const without = async (because: string): Promise<Outcome<T>> => (isRequired ? notMounted(because) : run([], []));
+  if (!isRequired && request.machine === undefined) return run([], []);
+  if (!mayOverlay(confinement)) return without('the program would not be confined');
   const users = isRoot() ? [] : ['--user', '--map-current-user', '--keep-caps'];
   const unshare = confinement === 'sandbox' ? [UNSHARE, ...users, '--mount', '--propagation=slave', '--'] : [];
   const file = fileURLToPath(MOUNTER);
@@ -61,12 +73,21 @@ export async function withOverlays<T>(
   const mounter = spawn(program, words, { cwd: '/', env: {}, detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
   const ended = new Promise((resolve) => void mounter.once('close', resolve).on('error', resolve));
   try {
-    mounter.stdin.on('error', () => {}).write(`${JSON.stringify(copy)}\n`);
-    const lines = createInterface({ input: mounter.stdout, signal: AbortSignal.timeout(MOUNTING_MS) });
-    const { value: said = 'no mount namespace was made' } = await lines[Symbol.asyncIterator]().next();
-    if (said !== MOUNTED) return notMounted(said);
+    mounter.stdin.on('error', () => {}).write(`${JSON.stringify(request)}\n`);
+    const overdue = AbortSignal.timeout(MOUNTING_MS);
+    const lines = createInterface({ input: mounter.stdout, signal: overdue });
+    const { value: line } = await lines[Symbol.asyncIterator]().next();
+    // A slow machine is no reason for a weaker sandbox.
+    if (overdue.aborted) {
+      mounter.kill('SIGKILL');
+      return notMounted(`a file system did not answer in ${MOUNTING_MS / 1_000} s`);
+    }
+    if (line === undefined) return await without('no mount namespace was made');
+    const answer = JSON.parse(line) as MounterAnswer;
+    if ('error' in answer) return notMounted(answer.error);
     const user = isRoot() ? [] : ['--user', '--preserve-credentials'];
-    return await run(confinement === 'sandbox' ? [NSENTER, `--target=${mounter.pid}`, '--mount', ...user, '--'] : []);
+    const enter = confinement === 'sandbox' ? [NSENTER, `--target=${mounter.pid}`, '--mount', ...user, '--'] : [];
+    return await run(enter, answer.machine);
   } finally {
     mounter.stdin.destroy();
     await ended;
@@ -76,12 +97,14 @@ export async function withOverlays<T>(
 const notMounted = (because: string): Outcome<never> =>
   refused(refusal('rehearsal-failed', `${NOT_MOUNTED}: ${because}.`));
 
+export const mountPoints = (): readonly string[] =>
+  parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point }) => point);
+
 /** The mount points below a directory. */
 export function mountsBelow(directory: string): readonly string[] {
   if (process.platform !== 'linux' || !existsSync(directory)) return [];
   const real = realpathSync(directory);
-  const points = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point }) => point);
-  return points.filter((point) => point.startsWith(`${real}/`));
+  return mountPoints().filter((point) => point.startsWith(`${real}/`));
 }
 
 /** Unmounts what a mounter left that was killed together with its daemon. */

@@ -132,7 +132,7 @@ function daemonOn({ top, root, directory }: ReturnType<typeof place>, confinemen
   const copy = JSON.stringify({ path, live: root, overlays: [{ store: 'uploads', masked: ['a/b-wal'] }] });
   const program = `
     const { withOverlays } = await import('${new URL('overlays.ts', import.meta.url).href}');
-    const outcome = await withOverlays(${copy}, '${confinement}', (enter) => {
+    const outcome = await withOverlays({ copy: ${copy} }, '${confinement}', (enter) => {
       const [file, ...words] = [...enter, 'sh', '-c', 'cd ${path}/uploads; printf +trial >> photo; cat photo'];
       console.log(child_process.execFileSync(file, words, { encoding: 'utf8' }));
       return new Promise(() => {});

@@ -2,7 +2,8 @@ import { existsSync, globSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BubblewrapGrant } from '@idunn/release';
-import { isBelow, type Shown } from './view.ts';
+import type { Shown } from './mounts.ts';
+import { isBelow } from './view.ts';
 
 /** Debian keeps parts of Java, Maven and PHP here. Their files that may hold a password are left out. */
 const SETTINGS = '/etc/{os-release,debian_version,fonts,java-*,maven/{m2.conf,logging},php/*/{cli,mods-available}}';

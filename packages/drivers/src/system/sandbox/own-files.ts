@@ -1,8 +1,7 @@
 import { existsSync, globSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { findBubblewrap } from './find.ts';
 import { installationsOf } from './installations.ts';
-import { covers, isBelow, type Shown, systemView } from './view.ts';
+import { type Mount, OWN_PROC_AND_DEV, readOnly, writable } from './mounts.ts';
+import { covers, isBelow, systemView } from './view.ts';
 
 /** What languages and servers read at run time, beyond what a build step sees. */
 const SETTINGS = [
@@ -11,7 +10,9 @@ const SETTINGS = [
   '/sys/devices/system/cpu',
 ];
 
-/** All that an isolated program sees besides the system. Paths are absolute, and Idunn or the binding chose them. */
+export const TEMPORARY = ['/tmp', '/var/tmp'];
+
+/** The files that belong to a program in a sandbox. Paths are absolute, and Idunn or the binding chose them. */
 export interface OwnFiles {
   /** Idunn's own directories, all states, and the files of secrets. They may lie below a path that is shown. */
   readonly hidden: readonly string[];
@@ -24,11 +25,13 @@ export interface OwnFiles {
   readonly write: Readonly<Record<string, string>>;
   /** The directory that it sees as /tmp and /var/tmp. Without one, they are in memory. */
   readonly temporary?: string;
+  /** A writable directory that it sees as `/`. */
+  readonly root?: string | undefined;
 }
 
-/** The bubblewrap arguments for a file system that holds only the system's programs and these files. */
-export async function ownFilesWords(files: OwnFiles): Promise<string[]> {
-  const { hidden, programs, environment = {}, read, write, temporary } = files;
+/** A file system that holds only the system's programs and these files. */
+export async function ownFiles(files: OwnFiles): Promise<readonly Mount[]> {
+  const { hidden, programs, environment = {}, read, write, temporary, root } = files;
   const base = await systemView();
   const allowedPrograms = Object.fromEntries(programs.entries());
   const system = [...base, ...(await installationsOf({ allowedPrograms, environment }, base, hidden))];
@@ -36,51 +39,17 @@ export async function ownFilesWords(files: OwnFiles): Promise<string[]> {
   const readable = [...globSync(SETTINGS), ...programs, ...read];
   const own = [...new Set(readable.filter(existsSync).flatMap(namesOf))]
     .filter((path) => !isInSystem(path) || hidden.some((over) => isBelow(path, over)))
-    .map((path): Shown => ({ kind: 'read-only', source: path, destination: path }));
-  const shown = [...system, ...(await covers([...system, ...own], hidden)), ...own];
-  const mounts = [
-    ...shown.map((one) => ({ path: one.destination, words: wordsOf(one) })),
-    ...['/tmp', '/var/tmp'].map((path) => ({ path, words: temporary ? ['--bind', temporary] : ['--tmpfs'] })),
-    ...Object.entries(write).flatMap(([at, source]) =>
-      namesOf(at).map((path) => ({ path, words: ['--bind', source] })),
-    ),
-  ];
+    .map((path) => readOnly(path));
   return [
-    ...'--dev /dev --chmod 1777 /dev/shm --proc /proc'.split(' '),
-    // The deeper mount wins. Bubblewrap would create the parents of a mount so that only root can enter them.
-    ...mounts
-      .toSorted((a, b) => a.path.length - b.path.length)
-      .flatMap(({ path, words }) => ['--dir', dirname(path), ...words, path]),
+    ...(root === undefined ? [] : [writable('/', root)]),
+    ...OWN_PROC_AND_DEV,
+    ...system,
+    ...(await covers([...system, ...own], hidden)),
+    ...own,
+    ...TEMPORARY.map((path): Mount => (temporary ? writable(path, temporary) : { kind: 'memory', destination: path })),
+    ...Object.entries(write).flatMap(([at, source]) => namesOf(at).map((path) => writable(path, source))),
   ];
 }
 
 /** A link on the way to a path is not shown, so the path is mounted under both its names. */
 export const namesOf = (path: string): string[] => [...new Set([path, existsSync(path) ? realpathSync(path) : path])];
-
-function wordsOf(shown: Shown): readonly string[] {
-  if (shown.kind === 'link') return ['--symlink', shown.target];
-  if (shown.kind === 'read-only') return ['--ro-bind', shown.source];
-  return shown.what === 'directory' ? ['--tmpfs'] : ['--ro-bind', '/dev/null'];
-}
-
-/** The argv prefix for a program that ends with the daemon, and that has no network. */
-export const offlineSandbox = (bubblewrap: string, mounts: readonly string[], cwd: string): readonly string[] => [
-  bubblewrap,
-  '--unshare-net',
-  '--unshare-pid',
-  '--unshare-ipc',
-  '--die-with-parent',
-  ...mounts,
-  '--chdir',
-  cwd,
-  '--',
-];
-
-/** The argv prefix of a throwaway server that a preview's code talks to, and might take over. It starts in `home`. */
-export async function serverSandbox(program: string, home: string, ...more: string[]): Promise<readonly string[]> {
-  const bubblewrap = findBubblewrap();
-  if (bubblewrap === null) throw new Error('a server for a preview needs bubblewrap, which is not installed');
-  const write = Object.fromEntries([home, ...more].map((path) => [path, path]));
-  const read = namesOf(program).map((path) => join(path, '../../share'));
-  return offlineSandbox(bubblewrap, await ownFilesWords({ hidden: [], programs: [program], read, write }), home);
-}

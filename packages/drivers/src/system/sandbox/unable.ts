@@ -47,6 +47,13 @@ export function unable({ said, version, uid, setting }: Failure): Refusal {
       remedy: 'Install bubblewrap 0.8 or newer, as Debian 12 and Ubuntu 24.04 have it.',
     });
   }
+  if (/^setpriv: /m.test(said)) {
+    return refusal('sandbox-not-makeable', `This machine does not let a sandbox change to the app’s user: ${words}`, {
+      remedy:
+        'The app is not at fault. Find the security profile that confines bwrap with aa-status or journalctl -k, ' +
+        'and exempt root from it. Then run idunn doctor.',
+    });
+  }
   const rule = RULES.find(({ name, bars }) => uid !== 0 && NO_NAMESPACE.test(said) && setting(name) === bars);
   if (rule === undefined) return refusal('sandbox-not-makeable', `bubblewrap could not make a sandbox: ${words}`);
   const { name, bars, whose, remedy } = rule;

@@ -1,13 +1,7 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readOnly, type Shown } from './mounts.ts';
 import { PLACES } from './places.ts';
-
-/** One entry in a sandbox's file system. */
-export type Shown =
-  | { readonly kind: 'read-only'; readonly source: string; readonly destination: string }
-  | { readonly kind: 'link'; readonly target: string; readonly destination: string }
-  /** Hides a path of Idunn that a mount would otherwise expose. */
-  | { readonly kind: 'cover'; readonly what: 'directory' | 'file'; readonly destination: string };
 
 /** Links into /usr on most systems, directories of their own on others. */
 const TOP = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32'];
@@ -44,8 +38,6 @@ export async function systemView(): Promise<readonly Shown[]> {
   }
   return shown;
 }
-
-const readOnly = (destination: string, source = destination): Shown => ({ kind: 'read-only', source, destination });
 
 /** A host program's path inside the sandbox, plus a mount for its file if no existing mount exposes it. */
 export interface PlacedProgram {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { NetworkProfile } from '@idunn/release';
+import type { Shown } from '../../../system/sandbox/mounts.ts';
 import { PLACES } from '../../../system/sandbox/places.ts';
-import type { Shown } from '../../../system/sandbox/view.ts';
 
 const PORT = 3_128;
 const NODE = `${PLACES.egress}/node`;

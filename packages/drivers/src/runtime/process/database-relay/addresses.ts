@@ -52,6 +52,9 @@ export function forwardsOf({ login, forwards = [] }: Pick<StartRequest, 'login' 
 export const forwardDirectories = (request: StartRequest, { directory }: Pick<ProcessFiles, 'directory'>): string[] =>
   [...new Set(forwardsOf(request).map(({ path }) => dirname(path)))].filter((one) => one !== directory);
 
+/** The sockets behind the program's relay. */
+export const ownSocketsOf = (request: StartRequest): string[] => forwardsOf(request).map(({ path }) => path);
+
 /** The password that a link is granted, if the activation has it. */
 export const passwordOf = ({ secret }: ProgramLink, files: ProcessFiles): string | undefined =>
   (secret && readOwnIfThere(join(files.keptSecrets, secret))) || undefined;

@@ -1,13 +1,9 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { processIds, readStat } from '../../../system/linux/proc.ts';
-import { whyUnable } from '../../../system/sandbox/unable.ts';
+import { OWN_PROC, readOnly } from '../../../system/sandbox/mounts.ts';
+import { probeSandbox } from '../../../system/sandbox/probe.ts';
+import { CONFINED_ROOT, NO_CAPABILITIES, type Sandbox, sandboxCommand } from '../../../system/sandbox/sandbox.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
-import { SETSID } from '../launch.ts';
-
-/** How long the trial of a sandbox may take, in milliseconds. */
-const TRIAL_MS = 10_000;
 
 /**
  * An argv prefix that makes these paths read-only. Its pid namespace blocks access through /proc and kills every
@@ -17,25 +13,20 @@ export async function readOnlyWords(
   bubblewrap: string | null,
   paths: readonly string[],
   runs: RunsAs | null,
-  view: readonly string[] = [],
+  around: Omit<Sandbox, 'capabilities'>,
 ): Promise<Outcome<readonly string[]>> {
   if (bubblewrap === null) {
     return unenforceable({ reason: 'Bubblewrap is not installed.', remedy: 'Run apt-get install bubblewrap.' });
   }
-  const words = [
-    ['--unshare-pid', '--die-with-parent', '--dev-bind', '/', '/', '--proc', '/proc'],
-    view,
-    paths.flatMap((path) => ['--ro-bind', path, path]),
-    // Root could mount them writable again. Another user loses its capabilities by becoming that user.
-    runs === null ? ['--cap-drop', 'ALL', '--'] : ['--'],
-  ].flat();
-  try {
-    await promisify(execFile)(bubblewrap, [...words, SETSID, '--version'], { env: {}, timeout: TRIAL_MS });
-    return ok([bubblewrap, ...words]);
-  } catch (error) {
-    const said = (error as { readonly stderr?: string }).stderr || messageOf(error);
-    return unenforceable(await whyUnable(bubblewrap, process.getuid?.() ?? 0, said));
-  }
+  const prefix = sandboxCommand(bubblewrap, {
+    ...around,
+    namespaces: ['pid', ...around.namespaces],
+    // Another user loses its capabilities by becoming that user.
+    capabilities: runs === null ? NO_CAPABILITIES : CONFINED_ROOT,
+    mounts: [...around.mounts, OWN_PROC, ...paths.map((path) => readOnly(path))],
+  });
+  const probed = await probeSandbox(bubblewrap, prefix, runs);
+  return probed.ok ? ok(prefix) : unenforceable(probed.refusal);
 }
 
 const unenforceable = ({ reason, remedy }: Pick<Refusal, 'reason' | 'remedy'>): Outcome<never> =>

@@ -1,24 +1,22 @@
-import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, isAbsolute, join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { mysqlClientOf } from '../../../state/mysql/client.ts';
 import { libpqVariables } from '../../../state/postgres/dump.ts';
 import { installedPrograms } from '../../../state/postgres/programs.ts';
 import { readRootCertificates } from '../../../state/server/certificates.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import { ownFiles } from '../../../system/sandbox/own-files.ts';
+import { NOBODY } from '../../../system/sandbox/probe.ts';
+import { sandboxCommand, separated } from '../../../system/sandbox/sandbox.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 
-/** What psql and a pager need of the machine. */
-const SYSTEM = [
-  ['/usr', '/bin', '/lib', '/lib64', '/etc/ld.so.cache', '/etc/alternatives', '/etc/terminfo', '/etc/inputrc'],
-  ['/etc/passwd', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/ssl/certs', '/etc/pki/ca-trust'],
-].flat();
-const NOBODY: RunsAs = { uid: 65_534, gid: 65_534, stateGid: null };
+/** What psql and a pager need beyond the system's programs. */
+const SETTINGS = ['/etc/terminfo', '/etc/inputrc', '/etc/resolv.conf', '/etc/pki/ca-trust'];
 
 export interface DatabaseClientStart {
   readonly words: LaunchWords;
@@ -43,7 +41,7 @@ export async function prepareClient(
   const url = await logins.urlOf(state, withLease ? { kind: 'holder', activation } : { kind: 'reader' });
   if (!url.ok) return url;
   // The URL may name any path, so the client gets only a socket and a copy of certificates.
-  const shown = [...SYSTEM];
+  const shown = [...SETTINGS];
   async function copy(file: string): Promise<string> {
     const made = await copyCertificates(file, undo);
     shown.push(made);
@@ -52,17 +50,10 @@ export async function prepareClient(
   const client: Outcome<Client> = await (state.mysql ? mysqlClientOf : psqlOf)(url.value, copy);
   if (!client.ok) return client;
   const { argv, variables, socket = '' } = client.value;
-  shown.push(...['bin', 'lib', 'share'].map((name) => join(argv[0], '../..', name)), socket);
+  shown.push(join(argv[0], '../../share'), socket);
   const runs = process.getuid?.() === 0 && !serviceRuns?.uid ? NOBODY : serviceRuns;
-  const sandbox = [
-    [bubblewrap, '--unshare-pid', '--unshare-ipc', '--die-with-parent', '--proc', '/proc', '--dev', '/dev'],
-    ['--tmpfs', '/tmp', '--chmod', '1777', '/tmp'],
-    // Bubblewrap would create the parents of a mount so that only root can enter them.
-    ...shown
-      .filter((path) => isAbsolute(path) && existsSync(path))
-      .map((path) => ['--dir', dirname(path), '--ro-bind', path, path]),
-    ['--chdir', '/tmp', '--'],
-  ].flat();
+  const mounts = await ownFiles({ hidden: [], programs: [argv[0]], read: shown.filter(isAbsolute), write: {} });
+  const sandbox = sandboxCommand(bubblewrap, { ...separated({ hasNetwork: true }), mounts, cwd: '/tmp' });
   const environment = {
     ...variables,
     ...(terminal && { TERM: terminal.type }),

@@ -4,6 +4,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { makeDirectory } from '../../../system/files.ts';
 import { legacyGroups } from '../../../system/linux/limits.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import { WHOLE_MACHINE } from '../../../system/sandbox/mounts.ts';
 import { namesOf } from '../../../system/sandbox/own-files.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import { prepareStart } from '../../activations/driver.ts';
@@ -14,7 +15,7 @@ import type { ExecOrders } from '../../supervisor/executing.ts';
 import type { Joining, JoinStart, Pipes } from '../../supervisor/joining.ts';
 import type { SeparateUsers, StartRequest } from '../../supervisor/port.ts';
 import { statusOf } from '../find.ts';
-import { namespaceBeside } from '../isolation/views.ts';
+import { isolatedFiles, servicePid } from '../isolation/views.ts';
 import { JOINED, joinedDirectory, joinedFiles } from '../join/joined-files.ts';
 import type { ManagedSupervisor } from '../managed/supervisor.ts';
 import type { ProcessDriverOptions } from '../options.ts';
@@ -22,7 +23,8 @@ import { processFiles } from '../process-files.ts';
 import { groupOf, legacyName, type ProcessHost } from '../start.ts';
 import { startAsChild } from '../tasks/runner.ts';
 import { readProcess, readTicket } from '../ticket.ts';
-import { viewWords } from '../writable/mounts.ts';
+import { sandboxMounts } from '../writable/mounts.ts';
+import { networkOf } from '../writable/namespace.ts';
 import { prepareView } from '../writable/view.ts';
 import { commandWords, imageCommandWords } from './command.ts';
 import { commandIn, readOnlyWords } from './read-only.ts';
@@ -175,16 +177,21 @@ async function confine(
 ): Promise<Outcome<readonly string[]>> {
   const bubblewrap = pathOf(options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap);
   if (request.launch.isolated) {
-    const opened = await namespaceBeside(request, runs, options);
+    const files = await isolatedFiles(request, runs, options);
+    if (!files.ok) return files;
+    const pid = servicePid(request, options);
+    const opened = pid.ok ? networkOf(pid.value) : pid;
     if (!opened.ok) return opened;
     undo.push(() => opened.value[Symbol.dispose]());
     // Not the stores' real paths: the service could link a store to any directory.
-    const words = await readOnlyWords(bubblewrap, [request.state?.root ?? [], directory].flat().flatMap(namesOf), runs);
+    const paths = [request.state?.root ?? [], directory].flat().flatMap(namesOf);
+    const words = await readOnlyWords(bubblewrap, paths, runs, { ...files.value, namespaces: ['ipc'] });
     return words.ok ? ok([...opened.value.words(), ...words.value]) : words;
   }
   const view = await prepareView(request, runs, options);
   if (!view.ok) return view;
-  return readOnlyWords(bubblewrap, [...statePaths(request.state), directory], runs, viewWords(view.value));
+  const mounts = [WHOLE_MACHINE, ...sandboxMounts(view.value)];
+  return readOnlyWords(bubblewrap, [...statePaths(request.state), directory], runs, { mounts, namespaces: [] });
 }
 
 async function startSandboxed(...task: Parameters<typeof startAsChild>): Promise<Outcome<SpawnedCommand>> {

@@ -1,15 +1,14 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { messageOf, type Outcome, type Refusal, refused } from '@idunn/kernel';
+import { type Outcome, type Refusal, refused } from '@idunn/kernel';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
-import { ownFilesWords } from '../../../system/sandbox/own-files.ts';
+import type { Mount } from '../../../system/sandbox/mounts.ts';
+import { ownFiles } from '../../../system/sandbox/own-files.ts';
+import { errorOutputOf, NOBODY } from '../../../system/sandbox/probe.ts';
 import { userWords } from '../../../system/user/setpriv.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { type Namespace, openNamespace, unisolated } from '../writable/namespace.ts';
 
 type Options = Pick<ProcessDriverOptions, 'bubblewrap'>;
 
-const RUN_MS = 30_000;
 /**
  * Idunn tracks programs by the machine's pids, so they get no pid namespace, but a /proc without other users. Before
  * Linux 5.8 the option would change the machine's own /proc, and those kernels refuse this spelling.
@@ -18,7 +17,7 @@ const HIDE_PROCESSES = '/bin/mount -n -t proc -o hidepid=invisible,nosuid,nodev,
 
 /** Opens namespaces with only these mounts and a loopback. With `beside`, that process's loopback is shared. */
 export async function openIsolated(
-  { mounts, cwd, beside }: { readonly mounts: readonly string[]; readonly cwd: string; readonly beside?: number },
+  { mounts, cwd, beside }: { readonly mounts: readonly Mount[]; readonly cwd: string; readonly beside?: number },
   { bubblewrap: configured = findBubblewrap }: Options,
 ): Promise<Outcome<Namespace>> {
   const bubblewrap = pathOf(configured);
@@ -26,7 +25,7 @@ export async function openIsolated(
     return refused(unisolated('Bubblewrap is not installed.', 'Run apt-get install bubblewrap.'));
   const opened = await openNamespace(bubblewrap, mounts, cwd, beside ?? 'own');
   if (!opened.ok) return opened;
-  const why = await whyFails([...opened.value.words(), ...HIDE_PROCESSES]);
+  const why = await errorOutputOf([...opened.value.words(), ...HIDE_PROCESSES]);
   if (why === null) return opened;
   opened.value[Symbol.dispose]();
   return refused(unisolated(`Other processes cannot be hidden: ${why}`));
@@ -37,17 +36,18 @@ export async function whyNotIsolated(options: Options, hasControlGroups: boolean
   if (process.getuid?.() !== 0) return unisolated('Idunn is not root.', 'Run the daemon as root, as idunn setup does.');
   if (!hasControlGroups)
     return unisolated('Idunn cannot make control groups.', 'Mount cgroup2, and restart the daemon.');
-  const mounts = await ownFilesWords({ hidden: [], programs: [], read: [], write: {} });
+  const mounts = await ownFiles({ hidden: [], programs: [], read: [], write: {} });
   const opened = await openIsolated({ mounts, cwd: '/' }, options);
   if (!opened.ok) return opened.refusal;
   using namespace = opened.value;
-  const nobody = userWords({ uid: 65_534, gid: 65_534, stateGid: null });
-  const why = await whyFails([...namespace.words(), ...nobody, '/usr/bin/test', '!', '-e', `/proc/${process.pid}`]);
+  const nobody = userWords(NOBODY);
+  const why = await errorOutputOf([
+    ...namespace.words(),
+    ...nobody,
+    '/usr/bin/test',
+    '!',
+    '-e',
+    `/proc/${process.pid}`,
+  ]);
   return why === null ? null : unisolated(`A program in the sandbox failed, or saw the daemon: ${why}`);
 }
-
-const whyFails = ([program = '', ...words]: readonly string[]): Promise<string | null> =>
-  promisify(execFile)(program, words, { cwd: '/', env: {}, timeout: RUN_MS }).then(
-    () => null,
-    (error: Error & { readonly stderr?: string }) => error.stderr?.trim() || messageOf(error),
-  );

@@ -6,7 +6,7 @@ import { basename, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { NamedServer } from '@idunn/kernel';
 import { installedServers } from '../../../system/installed-servers.ts';
-import { serverSandbox } from '../../../system/sandbox/own-files.ts';
+import { serverSandbox } from '../../../system/sandbox/server.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 
 type Variables = Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export const NO_REDIS = '127.0.0.63';
 
 const START_MS = 20_000;
 const without = (...commands: readonly string[]): string[] => commands.map((one) => `rename-command ${one} ""`);
-/** It runs outside the sandbox. So it has no port, and no command that calls a server, loads code or names a file. */
+/** There may be no sandbox. So it has no port, and no command that calls a server, loads code or names a file. */
 const SETTINGS = ['port 0', 'save ""', 'maxmemory 256mb', 'unixsocketperm 666'].concat(
   without('MIGRATE', 'REPLICAOF', 'SLAVEOF', 'MODULE', 'DEBUG'),
 );
@@ -56,7 +56,7 @@ export async function startEmptyRedis(
     isolated,
   }: Readonly<{ id: string; runs: RunsAs | null; stack: AsyncDisposableStack; isolated?: boolean }>,
 ): Promise<string | null> {
-  const sandbox = isolated ? await serverSandbox(program, dirname(path)) : [];
+  const sandbox = await serverSandbox(program, [dirname(path)], isolated === true);
   const [file, ...words] = [...sandbox, ...userWords(runs), program, '-'];
   const hex = Buffer.from(password ?? '')
     .toString('hex')

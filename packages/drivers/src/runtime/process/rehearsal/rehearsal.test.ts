@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -19,9 +19,9 @@ import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { freePort } from '@idunn/router/testing';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { createSandboxFinder } from '../../../system/sandbox/probe.ts';
 import { codeOf } from '../testing/bench.ts';
 import { prepareView } from '../writable/view.ts';
-import { createSandboxFinder, READ_ONLY_MACHINE } from './sandbox.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 
 const SANDBOX = await createSandboxFinder(() => findBubblewrap())();
@@ -184,12 +184,6 @@ test('P5: a link to Redis leads to an empty one, also with the network; a siblin
   const failed = await rehearse({}, { timeoutMs: 30_000 });
   assert.match(failed.ok ? '' : failed.refusal.reason, /It called queue:6379/);
   assert.deepEqual(await bench.leftovers(), []);
-});
-
-test('every user can make shared memory in the sandbox, as PostgreSQL does', IN_SANDBOX, () => {
-  assert.ok(SANDBOX.ok);
-  const words = [...READ_ONLY_MACHINE, 'stat', '--format=%a', '/dev/shm'];
-  assert.equal(execFileSync(SANDBOX.value, words, { encoding: 'utf8' }), '1777\n');
 });
 
 test('I7: without a sandbox a program is tried only when all that it is given leads to the copy', async (t) => {

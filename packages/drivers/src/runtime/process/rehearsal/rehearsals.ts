@@ -7,6 +7,7 @@ import { type OverlayUse, orWithoutOverlays } from '../../../state/trial/fallbac
 import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { createSandboxFinder, type FindSandbox } from '../../../system/sandbox/probe.ts';
 import { gatherSecrets } from '../../../system/secrets/gather.ts';
 import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
 import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
@@ -25,7 +26,6 @@ import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.
 import { notReplayed, whatIsReachable, withOutput } from './replay.ts';
 import { reportProbes } from './report-probes.ts';
 import { readResult } from './result.ts';
-import { createSandboxFinder, type FindSandbox } from './sandbox.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
 import { withAbsence } from './stand-ins.ts';
 
@@ -205,7 +205,11 @@ export class Rehearsals {
       this.logs.drop(place.log);
     });
     if (signal.aborted) return failed(request, WITHDRAWN);
-    return ended.ok ? this.#verdict(request, place, staged.value) : ended;
+    const verdict = ended.ok ? await this.#verdict(request, place, staged.value) : ended;
+    if (verdict.ok || sandbox === null) return verdict;
+    // If the machine has broken the sandbox since it was found, the app must not be blamed.
+    const probed = await this.#findSandbox({ again: true });
+    return probed.ok ? verdict : probed;
   }
 
   /** Combines the rehearser's result with the program's last output, redacted. */

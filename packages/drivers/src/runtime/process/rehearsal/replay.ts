@@ -1,7 +1,6 @@
-import { realpathSync, statSync } from 'node:fs';
 import type { RehearsalRequest, ReplayedPage } from '@idunn/authority';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { listeningPaths } from '../../../system/listener.ts';
+import { channelInGrants } from '../../../system/sandbox/granted-channels.ts';
 import { firstLinesOf, linesOf } from '../../logs/failure-log.ts';
 
 /** The rehearser prints this and the request's index before it sends a request. */
@@ -12,19 +11,10 @@ const LINE_CHARACTERS = 500;
 const PAGES_WITH_OUTPUT = 20;
 
 /** A request may send mail or change data. Says what the binding lets the program reach, in spite of its sandbox. */
-export async function whatIsReachable({ launch: { manager } }: RehearsalRequest): Promise<string | null> {
-  if (manager === undefined || !('mounts' in manager)) return null;
-  const sockets = await listeningPaths();
-  for (const { source, writable } of manager.mounts) {
-    if (writable) return `the writable mount ${source}`;
-    const status = statSync(source, { throwIfNoEntry: false });
-    const directories = status?.isDirectory()
-      ? [source, realpathSync(source)].map((path) => path.replace(/\/?$/, '/'))
-      : [];
-    const hasSocket = status?.isSocket() || sockets.some((path) => directories.some((above) => path.startsWith(above)));
-    if (hasSocket) return `a socket in the mount ${source}`;
-  }
-  return manager.devices.length > 0 ? `the device ${manager.devices[0]}` : null;
+export async function whatIsReachable({ launch }: RehearsalRequest): Promise<string | null> {
+  const { manager } = launch;
+  const writable = manager && 'mounts' in manager ? manager.mounts.find((mount) => mount.writable) : undefined;
+  return writable === undefined ? channelInGrants(launch) : `the writable mount ${writable.source}`;
 }
 
 /** Gives each failed page the longest output of its tries, because some programs report an error only once. */

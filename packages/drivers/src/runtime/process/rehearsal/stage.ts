@@ -6,7 +6,6 @@ import { hostInterpreters, type LaunchContract, writeDurably } from '@idunn/rele
 import { type OverlaidCopy, withOverlays } from '../../../state/trial/overlays.ts';
 import { makeDirectory, placePrivate } from '../../../system/files.ts';
 import { openFilesWords } from '../../../system/linux/limits.ts';
-import { listeningPaths } from '../../../system/listener.ts';
 import type { SecretValue } from '../../../system/secrets/records.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, ownerOf } from '../../../system/user/give.ts';
@@ -19,23 +18,23 @@ import { probeEnvironment, probeWords } from '../../activations/probe-command.ts
 import { placeSecrets } from '../../activations/secrets.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
-import { filesToReach, forwardDirectories, forwardsOf, throughLoopback } from '../database-relay/addresses.ts';
+import { filesToReach, forwardDirectories, ownSocketsOf, throughLoopback } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
-import { sandboxOf } from '../isolation/views.ts';
 import { executed } from '../launched.ts';
 import { ownProgram, packageOf } from '../managed/paths.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
-import { runAsChild, runUnderManager } from '../tasks/runner.ts';
-import { type MigrationSight, SOCKETS } from '../tasks/sandbox.ts';
+import { releaseFiles } from '../tasks/release-files.ts';
+import { runAsChild } from '../tasks/runner.ts';
+import { type TaskSandbox, withTaskSandbox } from '../tasks/sandbox.ts';
 import type { RunTask } from '../tasks/task.ts';
-import { viewWords } from '../writable/mounts.ts';
+import { type Confinement, underManager } from '../tasks/under-manager.ts';
+import type { View } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
 import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
-import { type SandboxView, sandboxWords } from './sandbox.ts';
 import { withStandIns } from './stand-ins.ts';
 
 /** The extra threads and memory allowed for the rehearser itself. */
@@ -52,8 +51,14 @@ export interface Staging extends Pick<ProcessContext, 'options' | 'machine'> {
   /** The path of `bwrap`. Without it or a manager, the program sees the copy at its own path and has network access. */
   readonly sandbox: string | null;
   readonly rehearser: readonly [string, ...string[]];
-  /** `twin` is the writable release. */
-  readonly trial?: MigrationSight['trial'] & { readonly orders: object; readonly twin: OverlaidCopy };
+  readonly trial?: {
+    readonly orders: object;
+    /** A writable directory to be `/`, and the source of each further writable path. */
+    readonly root: string;
+    readonly binds: Readonly<Record<string, string>>;
+    /** The writable release. */
+    readonly twin: OverlaidCopy;
+  };
 }
 
 export interface StagedRehearsal {
@@ -120,7 +125,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const directory = manager ? files.directory : files.own;
   const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
-  const isRehearsal = request.replay === undefined || request.replay.rehearsalMs !== undefined;
+  const isRehearsal = countsAsRehearsal(request);
   const replace: Replace = async ({ argv, environment, cwd }) => {
     const orders: RehearsalOrders = {
       schema: 'idunn.rehearsal-orders/v1',
@@ -167,11 +172,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     return ok({ seen, result, called, run: standIns.around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
   const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
-  const hidden = request.replay ? [...SOCKETS, ...request.replay.hidden, ...(await otherSockets(start))] : [];
-  const isolation = { copy, network: request.rehearsal.network === true, hidden };
-  const order = { role: 'service', request: start, files, runs, wrapper, isolation } as const;
-  const run: RunTask = (signal) =>
-    withOverlays(staging.copy, 'manager', () => runUnderManager(manager, order, options, signal));
+  const order = { role: 'service', request: start, files, runs, wrapper } as const;
+  const run = underManager(manager, order, { ...reachOf(staging), copy: staging.copy }, options);
   return ok({ seen, result, called, run: standIns.around(run) });
 }
 
@@ -199,66 +201,53 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
     const relayed = await behindRelay(request, await replace(program.value.words), own, null);
     if (!relayed.ok) return relayed;
     const words = relayed.value;
-    const view = {
-      copy,
-      stateRoot: staging.request.state.root,
-      activationDirectory: files.directory,
-      ownDirectory: files.own,
-      cwd: words.cwd,
-      writable: viewWords(writable.value),
-      network: staging.request.rehearsal.network === true,
-    };
-    const sandbox =
-      staging.sandbox === null
-        ? []
-        : staging.request.replay || request.launch.isolated
-          ? await sandboxOf(
-              staging.sandbox,
-              request.launch,
-              await sealedSight(staging, request, runs, { ...view, writable: writable.value }, words),
-              staging.options,
-            )
-          : sandboxWords(staging.sandbox, view);
     await placePrivate(group, groupOf(staging.machine, id) ?? '');
-    return withOverlays(
-      staging.trial?.twin ?? staging.copy,
-      staging.sandbox === null ? 'nothing' : 'sandbox',
-      (enter) => runAsChild({ request, files, words, sandbox: [...enter, ...sandbox], runs: null }, staging, signal),
-    );
+    const run = (sandbox: readonly string[]): ReturnType<RunTask> =>
+      runAsChild({ request, files, words, sandbox, runs: null }, staging, signal);
+    if (staging.sandbox === null) return withOverlays({ copy: staging.copy }, 'nothing', run);
+    return withTaskSandbox(staging.sandbox, await sandboxOf(staging, request, runs, writable.value, words), run);
   };
 }
 
-const otherSockets = async (request: StartRequest): Promise<string[]> =>
-  (await listeningPaths()).filter((path) => !forwardsOf(request).some((own) => own.path === path));
+const countsAsRehearsal = ({ replay }: RehearsalRequest): boolean =>
+  replay === undefined || replay.rehearsalMs !== undefined;
 
-/** Real requests and previews get the sandbox of a migration, which also hides the machine's sockets and /tmp. */
-async function sealedSight(
-  { request: { replay, launch, release }, place, rehearser, options, trial }: Staging,
+/** Only the binding's `rehearsal.network` lets a program on a copy reach anything real, and never in a preview. */
+function reachOf({ request: { launch, rehearsal, replay }, options }: Staging): Omit<Confinement, 'copy'> {
+  const reach = launch.isolated ? 'preview' : rehearsal.network === true ? 'granted' : 'copy';
+  return { reach, hasNetwork: reach === 'granted', hidden: [...(options.hidden?.() ?? []), ...(replay?.hidden ?? [])] };
+}
+
+async function sandboxOf(
+  staging: Staging,
   start: StartRequest,
   runs: RunsAs | null,
-  view: Omit<SandboxView, 'writable'> & Pick<MigrationSight, 'writable' | 'network'>,
-  { entry }: LaunchWords,
-): Promise<MigrationSight> {
+  writable: View | null,
+  { entry, cwd }: LaunchWords,
+): Promise<TaskSandbox> {
+  const { request, place, copy, trial } = staging;
+  const { directory, own } = place.files;
   const temporary = join(place.directory, 'tmp');
   await makeDirectory(temporary);
   if (runs !== null) await giveTo(temporary, runs);
-  const interpreters = hostInterpreters(launch).map(({ path }) => path);
-  return {
-    ...view,
+  const release = staging.options.artifactFile(request.release, '', '');
+  const shown = [
+    ...ownProgram(staging.rehearser, {}).read,
+    ...(entry ? [...forwardDirectories(start, place.files), packageOf(entry)] : []),
+    ...filesToReach(start.login),
+  ];
+  const { hidden, ...reach } = reachOf(staging);
+  const files = {
+    ...releaseFiles(request.launch, release, shown),
+    // A service may put its socket into its activation's directory, and the rehearser writes its result to the other.
+    write: { [directory]: directory, [own]: own, [request.state.root]: copy.path, ...trial?.binds },
+    hidden,
     temporary,
-    trial,
-    state: { source: view.copy, root: view.stateRoot },
-    release: options.artifactFile(release, '', ''),
-    interpreter: interpreters[0] ?? null,
-    hidden: replay?.hidden ?? [],
-    isStrict: replay?.rehearsalMs !== undefined,
-    sockets: await otherSockets(start),
-    shown: [
-      ...ownProgram(rehearser, {}).read,
-      ...(entry ? [...forwardDirectories(start, place.files), packageOf(entry)] : []),
-      ...filesToReach(start.login),
-    ],
+    root: trial?.root,
+    isStrict: countsAsRehearsal(request),
   };
+  const view = { writable, release };
+  return { ...reach, files, view, ownSockets: ownSocketsOf(start), copy: trial?.twin ?? copy, cwd };
 }
 
 /** The program and the rehearser share the raised limits. */

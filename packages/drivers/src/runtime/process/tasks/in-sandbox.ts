@@ -1,16 +1,17 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import { withOverlays } from '../../../state/trial/overlays.ts';
-import { filesToReach, forwardDirectories, withRelays } from '../database-relay/addresses.ts';
+import { filesToReach, forwardDirectories, ownSocketsOf, withRelays } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
-import { sandboxOf } from '../isolation/views.ts';
 import { executed } from '../launched.ts';
 import { packageOf } from '../managed/paths.ts';
 import type { ProcessContext } from '../start.ts';
 import { prepareView } from '../writable/view.ts';
+import { releaseFiles } from './release-files.ts';
 import { runAsChild } from './runner.ts';
+import { type TaskSandbox, withTaskSandbox } from './sandbox.ts';
 import type { RunTask, Task } from './task.ts';
 
-export interface Sandbox {
+interface Confinement {
   /** `null`: the machine has none, and only the task's user and limits confine it. */
   readonly bubblewrap: string | null;
   /** The directory that the task sees as /tmp. */
@@ -19,8 +20,8 @@ export interface Sandbox {
 
 /** Prepares a task as a child of the daemon, in a control group named after its run. */
 export async function inSandbox(
-  { request, files, runs, copy, network, hidden, sockets }: Task,
-  { bubblewrap, temporary }: Sandbox,
+  { request, files, runs, copy, network, hidden, isOnCopy }: Task,
+  { bubblewrap, temporary }: Confinement,
   { options, machine }: ProcessContext,
 ): Promise<Outcome<RunTask>> {
   const { state } = request;
@@ -30,18 +31,6 @@ export async function inSandbox(
   if (!running.ok) return running;
   const { words } = running.value;
   const release = options.artifactFile(request.release, '', '');
-  const view = {
-    temporary,
-    activationDirectory: files.directory,
-    release,
-    writable: writable.value,
-    cwd: words.cwd,
-    state: { source: copy?.path ?? state.root, root: state.root },
-    interpreter: words.argv[0].startsWith(release) ? null : words.argv[0],
-    hidden,
-    sockets,
-    network,
-  };
   // The tasks of one run share the launcher's orders, so each writes them only when its turn has come.
   return ok(async (signal) => {
     const relayed = await withRelays(
@@ -54,10 +43,23 @@ export async function inSandbox(
     if (!first.ok) return first;
     const relay = first.value === words ? [] : [process.execPath, packageOf(first.value.entry ?? '')];
     const shown = [...relay, ...forwardDirectories(relayed.value, files), ...filesToReach(request.login)];
-    const sandbox = bubblewrap === null ? [] : await sandboxOf(bubblewrap, request.launch, { ...view, shown }, options);
-    const order = { request, files, runs, words: first.value };
-    return withOverlays(copy, bubblewrap === null ? 'nothing' : 'sandbox', (enter) =>
-      runAsChild({ ...order, sandbox: [...enter, ...sandbox] }, { options, machine }, signal),
-    );
+    const run = (sandbox: readonly string[]): ReturnType<RunTask> =>
+      runAsChild({ request, files, runs, words: first.value, sandbox }, { options, machine }, signal);
+    if (bubblewrap === null) return withOverlays({ copy }, 'nothing', run);
+    const isPreview = request.launch.isolated !== undefined;
+    const needed = releaseFiles(request.launch, release, [...shown, files.directory]);
+    // A script's first line can name any file, so a preview gets only the binding's interpreters.
+    const interpreter = isPreview || words.argv[0].startsWith(release) ? [] : [words.argv[0]];
+    const write = { [state.root]: copy?.path ?? state.root };
+    const task: TaskSandbox = {
+      reach: isPreview ? 'preview' : isOnCopy ? 'copy' : 'live',
+      hasNetwork: network,
+      files: { ...needed, programs: [...needed.programs, ...interpreter], hidden, write, temporary },
+      view: { writable: writable.value, release },
+      ownSockets: ownSocketsOf(relayed.value),
+      copy,
+      cwd: words.cwd,
+    };
+    return withTaskSandbox(bubblewrap, task, run);
   });
 }

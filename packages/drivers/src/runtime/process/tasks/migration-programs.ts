@@ -14,9 +14,9 @@ import {
   type TaskRun,
   type TasksEnd,
 } from '../../../state/migration/tasks.ts';
-import { type ConfinedBy, withOverlays } from '../../../state/trial/overlays.ts';
+import type { ConfinedBy } from '../../../state/trial/overlays.ts';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
-import { listeningPaths } from '../../../system/listener.ts';
+import type { FindSandbox } from '../../../system/sandbox/probe.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
 import { chooseUser } from '../../../system/user/choose.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
@@ -38,16 +38,15 @@ import { closeOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
 import { keptToCopy } from '../rehearsal/exposure.ts';
 import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
-import type { FindSandbox } from '../rehearsal/sandbox.ts';
 import { absenceOf, withStandIns } from '../rehearsal/stand-ins.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';
 import { inSandbox } from './in-sandbox.ts';
-import { confinementBy, endTask, runUnderManager, taskManager } from './runner.ts';
-import { SOCKETS } from './sandbox.ts';
+import { confinementBy, endTask, taskManager } from './runner.ts';
 import type { RunTask, Task, TaskPlace } from './task.ts';
 import { activationOf, checkSealed } from './task-inputs.ts';
+import { underManager } from './under-manager.ts';
 
 /** How many last lines of output a failure report includes. */
 const LAST_LINES = 20;
@@ -118,6 +117,9 @@ export class MigrationPrograms implements MigrationTasks {
     const release = await this.#deps.installed(change.release);
     if (!release.ok) return release;
     const sandbox = manager ? ok(null) : await this.#deps.sandbox();
+    // If the machine has broken the sandbox since it was found, the migration must not be blamed.
+    const probed = manager === null && sandbox.ok && copy ? await this.#deps.sandbox({ again: true }) : ok(null);
+    if (!probed.ok) return probed;
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     // Only the sandbox keeps a release command from reaching a database server.
     if (!sandbox.ok && (transition?.releaseCommand === true || launch.isolated)) return sandbox;
@@ -134,10 +136,9 @@ export class MigrationPrograms implements MigrationTasks {
     await letPass(dirname(files.directory));
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
     const confined = { bubblewrap: sandbox.ok ? sandbox.value : null, temporary };
-    // Bubblewrap fails if a socket has gone by its start. Only a rehearsal can fail at no cost.
-    const sockets = copy === undefined ? [] : (await listeningPaths()).filter((path) => path !== login?.socket);
+    const isOnCopy = copy !== undefined || login?.socket !== undefined;
     const network = login !== undefined && login.socket === undefined && launch.isolated === undefined;
-    const reach = { hidden: this.#deps.hidden(), sockets, network };
+    const reach = { hidden: this.#deps.hidden(), isOnCopy, network };
     const logLimits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
     const shared = {
       requestId: id,
@@ -169,7 +170,7 @@ export class MigrationPrograms implements MigrationTasks {
       // With a store's server the live run has the network, and so a hosted Redis.
       const replacesHosted = login?.socket !== undefined && confined.bubblewrap !== null;
       const order = { role: 'task', files, runs, isOffline: sandbox.ok, hasSiblings: false, replacesHosted } as const;
-      const standIns = copy === undefined && login?.socket === undefined ? null : await withStandIns(request, order);
+      const standIns = isOnCopy ? await withStandIns(request, order) : null;
       const task = { request: standIns?.request ?? request, files, runs, copy, ...reach };
       const prepared = await (manager ? this.#underManager(task, manager) : inSandbox(task, confined, this.#deps));
       if (!prepared.ok) return prepared;
@@ -181,17 +182,14 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async #underManager(
-    { copy, network, hidden, sockets, ...task }: Task,
+    { copy, network, hidden, isOnCopy, ...task }: Task,
     manager: ProcessManager,
   ): Promise<Outcome<RunTask>> {
     // Loads an image now, so that the service does not wait for that while it is stopped.
     const loaded = await manager.images?.program(task.request);
     if (loaded?.ok === false) return loaded;
-    const isolation = { copy: copy?.path ?? null, network, hidden: [...SOCKETS, ...hidden, ...sockets] };
-    const order = { ...task, role: 'task', isolation } as const;
-    return ok((signal) =>
-      withOverlays(copy, 'manager', () => runUnderManager(manager, order, this.#deps.options, signal)),
-    );
+    const confinement = { reach: isOnCopy ? 'copy' : 'live', hasNetwork: network, copy, hidden } as const;
+    return ok(underManager(manager, { ...task, role: 'task' }, confinement, this.#deps.options));
   }
 
   async #run(run: TaskRun, steps: readonly Ready[], signal: AbortSignal): Promise<TasksEnd> {

@@ -4,7 +4,7 @@ import type { Exit } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { LaunchContract } from '@idunn/release';
-import type { ConfinedBy } from '../../../state/trial/overlays.ts';
+import { type ConfinedBy, unmountBelow } from '../../../state/trial/overlays.ts';
 import { ownStandpoint } from '../../../system/linux/identity.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 import type { Isolation, ProcessManager } from '../../supervisor/manager.ts';
@@ -14,6 +14,7 @@ import { type LaunchOrder, prepareLaunch } from '../managed/launch.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import { descendants, endAll } from '../others.ts';
 import { offerOutput, openOutput } from '../output.ts';
+import { processFiles } from '../process-files.ts';
 import { clearGroups, groupOf, type ProcessContext, prepareGroups } from '../start.ts';
 import { stopGroup } from '../stop.ts';
 import type { TaskPlace } from './task.ts';
@@ -118,5 +119,6 @@ export async function endTask(id: string, place: TaskPlace, { options, machine }
     if (round === KILL_ROUNDS) return 'its processes keep forking';
   }
   if ('group' in place) clearGroups(id, machine, place.group, options.fleet);
+  else unmountBelow(processFiles(options.roots.runtime, id).own);
   return null;
 }

@@ -18,8 +18,8 @@ export interface Task {
   readonly network: boolean;
   /** Idunn's own directories, all states, and the files of secrets. */
   readonly hidden: readonly string[];
-  /** Paths on which servers listen. */
-  readonly sockets: readonly string[];
+  /** Whether it runs on a copy of the files or of the database. */
+  readonly isOnCopy: boolean;
 }
 
 /** Runs a prepared task. After an abort it resolves with `null`, and the caller ends the task's processes. */

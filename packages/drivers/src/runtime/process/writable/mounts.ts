@@ -1,5 +1,6 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { emptied, type Mount, readOnly, writable } from '../../../system/sandbox/mounts.ts';
 
 /** A writable path that replaces a sealed path of an artifact. */
 export interface Place {
@@ -25,8 +26,6 @@ export type ViewMount =
   | { readonly kind: 'sealed' | Place['kind']; readonly source: string; readonly destination: string }
   | { readonly kind: 'empty'; readonly destination: string };
 
-const OPTIONS = { sealed: '--ro-bind', directory: '--bind', link: '--symlink' } as const;
-
 /**
  * The mounts that show the artifact read-only with its writable paths. Sealed files keep their path and inode, and the
  * release on disk is unchanged (I2). `release` is where the process sees the release.
@@ -36,15 +35,14 @@ export function viewMounts(view: View, release: string = view.release): readonly
   return [{ kind: 'sealed', source, destination }, ...directoryMounts(source, destination, view.places)];
 }
 
-/** The same mounts as bubblewrap arguments. */
-export function viewWords(view: View | null, release?: string): readonly string[] {
-  const mounts = view === null ? [] : viewMounts(view, release);
-  return [
-    ...mounts.flatMap((one) =>
-      one.kind === 'empty' ? ['--tmpfs', one.destination] : [OPTIONS[one.kind], one.source, one.destination],
-    ),
-    ...mounts.flatMap(({ kind, destination }) => (kind === 'empty' ? ['--remount-ro', destination] : [])),
-  ];
+/** The same mounts, for a sandbox. */
+export function sandboxMounts(view: View | null, release?: string): readonly Mount[] {
+  return (view === null ? [] : viewMounts(view, release)).map((mount): Mount => {
+    const { destination } = mount;
+    if (mount.kind === 'empty') return emptied(destination);
+    if (mount.kind === 'link') return { kind: 'link', target: mount.source, destination };
+    return (mount.kind === 'sealed' ? readOnly : writable)(destination, mount.source);
+  });
 }
 
 /**

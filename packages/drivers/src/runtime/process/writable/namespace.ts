@@ -3,6 +3,8 @@ import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { Mount } from '../../../system/sandbox/mounts.ts';
+import { CONFINED_ROOT, sandboxCommand } from '../../../system/sandbox/sandbox.ts';
 import { whyUnable } from '../../../system/sandbox/unable.ts';
 
 /** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
@@ -21,27 +23,23 @@ export interface Namespace extends Disposable {
 }
 
 /**
- * Creates a mount namespace with these extra mounts. Bubblewrap cannot run the program itself, because it would stay as
+ * Creates a mount namespace with these mounts. Bubblewrap cannot run the program itself, because it would stay as
  * its parent and Idunn tracks the pid that it spawned. So bubblewrap runs only `cat`, until the namespace is opened.
- * With `network` it isolates: it has only these mounts, and a loopback of its own or the network of that pid.
+ * With `network` it isolates: it has its own IPC, and a loopback of its own or the network of that pid.
  */
 export async function openNamespace(
   bubblewrap: string,
-  mounts: readonly string[],
+  mounts: readonly Mount[],
   cwd: string,
   network?: Network,
 ): Promise<Outcome<Namespace>> {
-  const base = network === undefined ? ['--dev-bind', '/', '/'] : ['--unshare-ipc'];
-  const words = [
-    ...base,
-    ...(network === 'own' ? ['--unshare-net'] : []),
-    ...mounts,
-    '--',
-    '/bin/cat',
-    '/proc/self/stat',
-    '-',
-  ];
-  const holder = spawn(bubblewrap, words, { cwd: '/', env: {}, timeout: MAKING_MS });
+  const [program, ...words] = sandboxCommand(bubblewrap, {
+    namespaces: network === undefined ? [] : network === 'own' ? ['ipc', 'net'] : ['ipc'],
+    capabilities: CONFINED_ROOT,
+    mounts,
+  });
+  const holding = ['/bin/cat', '/proc/self/stat', '-'];
+  const holder = spawn(program, [...words, ...holding], { cwd: '/', env: {}, timeout: MAKING_MS });
   const failed = Promise.withResolvers<string>();
   holder.on('error', (error) => failed.resolve(error.message));
   void text(holder.stderr).then(failed.resolve, () => failed.resolve(''));
@@ -56,17 +54,25 @@ export async function openNamespace(
 }
 
 function namespaceOf(pid: number, cwd: string, network?: Network): Outcome<Namespace> {
+  const pathsOf = (): Readonly<Record<string, string>> => ({
+    ...(network !== undefined && { net: `${network === 'own' ? pid : network}/ns/net`, ipc: `${pid}/ns/ipc` }),
+    mount: `${pid}/ns/mnt`,
+    wd: `${pid}/root${cwd}`,
+    // Only for an ordinary user does bubblewrap make a user namespace.
+    ...(readlinkSync(`/proc/${pid}/ns/user`) !== readlinkSync('/proc/self/ns/user') && { user: `${pid}/ns/user` }),
+  });
+  return holdOpen(pathsOf, network !== undefined);
+}
+
+/** The network namespace of a preview's process. */
+export const networkOf = (pid: number): Outcome<Namespace> => holdOpen(() => ({ net: `${pid}/ns/net` }), true);
+
+/** `pathsOf` gives a path below /proc for each option of `nsenter`, the network's first. */
+function holdOpen(pathsOf: () => Readonly<Record<string, string>>, isForPreview: boolean): Outcome<Namespace> {
   const descriptors: number[] = [];
   const close = (): void => descriptors.splice(0).forEach((descriptor) => closeSync(descriptor));
   try {
-    // Only for an ordinary user does bubblewrap make a user namespace.
-    const hasUsers = readlinkSync(`/proc/${pid}/ns/user`) !== readlinkSync('/proc/self/ns/user');
-    const entered = {
-      ...(network !== undefined && { net: `${network === 'own' ? pid : network}/ns/net`, ipc: `${pid}/ns/ipc` }),
-      mount: `${pid}/ns/mnt`,
-      wd: `${pid}/root${cwd}`,
-      ...(hasUsers && { user: `${pid}/ns/user` }),
-    };
+    const entered = pathsOf();
     for (const path of Object.values(entered)) descriptors.push(openSync(`/proc/${path}`, constants.O_RDONLY));
     // A process that has just been spawned is still in the machine's network.
     if (readlinkSync(`/proc/self/fd/${descriptors[0]}`) === readlinkSync('/proc/self/ns/net')) {
@@ -84,7 +90,7 @@ function namespaceOf(pid: number, cwd: string, network?: Network): Outcome<Names
   } catch (error) {
     close();
     const because = `${messageOf(error)}.`;
-    return network === undefined ? unavailable(because) : refused(unisolated(because));
+    return isForPreview ? refused(unisolated(because)) : unavailable(because);
   }
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LaunchContract } from '@idunn/release';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
-import { createSandboxFinder } from '../rehearsal/sandbox.ts';
+import { createSandboxFinder } from '../../../system/sandbox/probe.ts';
 import { Bench, must, RELEASE } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
 import { bindsFor } from './binds.ts';

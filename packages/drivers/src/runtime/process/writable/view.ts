@@ -8,10 +8,11 @@ import { inspectRoot, makeStoreDirectory } from '../../../state/sqlite-lease/sto
 import { seedStore } from '../../../state/store/seed.ts';
 import { ifAllowed } from '../../../system/background/priority.ts';
 import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
+import { WHOLE_MACHINE } from '../../../system/sandbox/mounts.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessDriverOptions } from '../options.ts';
-import { type Place, type View, viewWords } from './mounts.ts';
+import { type Place, sandboxMounts, type View } from './mounts.ts';
 import { type Namespace, openNamespace, unavailable } from './namespace.ts';
 import { copyEntries, makeScratch } from './scratch.ts';
 
@@ -71,7 +72,7 @@ export async function namespaceFor(
   // Use the real path: under /proc/PID/root, an absolute link would lead out of the namespace.
   const { release } = view.value;
   const cwd = join(release, relative(options.artifactFile(request.release, '', ''), request.command.cwd));
-  return openNamespace(bubblewrap, viewWords(view.value), cwd);
+  return openNamespace(bubblewrap, [WHOLE_MACHINE, ...sandboxMounts(view.value)], cwd);
 }
 
 /** A program that is given a directory expects it to exist, as a volume does. A mounted store is filled first. */

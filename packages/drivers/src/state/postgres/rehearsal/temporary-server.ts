@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory } from '../../../system/files.ts';
-import { serverSandbox } from '../../../system/sandbox/own-files.ts';
+import { serverSandbox } from '../../../system/sandbox/server.ts';
 import { letPass } from '../../../system/user/give.ts';
 import { launchServer, ServerPlaces } from '../../server/temporary.ts';
 import { inSession, literal } from '../connection.ts';
@@ -61,7 +61,7 @@ export class TemporaryServers extends ServerPlaces {
     // SIGQUIT is PostgreSQL's immediate shutdown: the server ends its children, and writes no checkpoint.
     const program = join(programs.directory, 'postgres');
     const argv = [program, '-D', data, ...options];
-    const sandbox = isolated ? await serverSandbox(program, data, sockets) : [];
+    const sandbox = await serverSandbox(program, [data, sockets], isolated);
     await undo.use(launchServer(argv, { readyAt: READY, endedBy: 'QUIT', sandbox }, signal)).ready;
     const superuser = { user: SUPERUSER, password: randomPassword() };
     const urlOf: TemporaryServer['urlOf'] = (database, login = superuser) => {

@@ -8,9 +8,9 @@ import type { Outcome } from '@idunn/kernel';
 import type { HealthContract, LaunchContract, Probe, StateContract } from '@idunn/release';
 import { freePort } from '@idunn/router/testing';
 import { processIds, readEnvironment } from '../../../../system/linux/proc.ts';
+import type { FindSandbox } from '../../../../system/sandbox/probe.ts';
 import type { ProcessDriverOptions } from '../../options.ts';
 import { Bench, RELEASE } from '../../testing/bench.ts';
-import type { FindSandbox } from '../sandbox.ts';
 
 const PROGRAMS = {
   /** A service as any other: a count in SQLite, raised at its start, served over HTTP. */

@@ -1,0 +1,50 @@
+// Finds out whether this machine can make a sandbox, by running one.
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type RunsAs, userWords } from '../user/setpriv.ts';
+import { OWN_PROC_AND_DEV, readOnly } from './mounts.ts';
+import { STEP_USER } from './places.ts';
+import { sandboxCommand, separated } from './sandbox.ts';
+import { whyUnable } from './unable.ts';
+
+const PROBE_MS = 30_000;
+const INSTALL = { remedy: 'Install bubblewrap, for example with apt-get install bubblewrap.' };
+
+export const NOBODY: RunsAs = { ...STEP_USER, stateGid: null };
+
+/**
+ * Returns the path of `bwrap` if a sandbox works on this machine, or the reason why not. A success is remembered, so
+ * that a passing fault never lets a program run unconfined. With `again`, the sandbox is run in any case.
+ */
+export type FindSandbox = (options?: { readonly again: boolean }) => Promise<Outcome<string>>;
+
+export function createSandboxFinder(find: () => string | null): FindSandbox {
+  let works: string | null = null;
+  return async ({ again } = { again: false }) => {
+    const bubblewrap = find();
+    if (bubblewrap === null) return refused(refusal('bubblewrap-missing', 'Bubblewrap is not installed.', INSTALL));
+    if (bubblewrap === works && !again) return ok(works);
+    const sandbox = { ...separated(), mounts: [readOnly('/'), ...OWN_PROC_AND_DEV], cwd: '/' };
+    const probed = await probeSandbox(bubblewrap, sandboxCommand(bubblewrap, sandbox));
+    if (probed.ok) works = bubblewrap;
+    return probed;
+  };
+}
+
+/** Runs `true` behind a sandbox's argv prefix. By default root changes the user there, as it does for an app. */
+export async function probeSandbox(
+  bubblewrap: string,
+  prefix: readonly string[],
+  runs: RunsAs | null = process.getuid?.() === 0 ? NOBODY : null,
+): Promise<Outcome<string>> {
+  const output = await errorOutputOf([...prefix, ...userWords(runs), '/bin/true']);
+  return output === null ? ok(bubblewrap) : refused(await whyUnable(bubblewrap, process.getuid?.() ?? 0, output));
+}
+
+/** Runs a short command. Returns `null` if it succeeds. */
+export const errorOutputOf = ([program = '', ...words]: readonly string[]): Promise<string | null> =>
+  promisify(execFile)(program, words, { cwd: '/', env: {}, timeout: PROBE_MS }).then(
+    () => null,
+    (error: Error & { readonly stderr?: string }) => error.stderr?.trim() || messageOf(error),
+  );

@@ -1,0 +1,31 @@
+import { join } from 'node:path';
+import { findBubblewrap } from './find.ts';
+import { namesOf, ownFiles } from './own-files.ts';
+import { createSandboxFinder } from './probe.ts';
+import { sandboxCommand, separated } from './sandbox.ts';
+
+/** Debian's PostgreSQL links its dictionaries here. */
+const DICTIONARIES = '/var/cache/postgresql';
+
+const findSandbox = createSandboxFinder(() => findBubblewrap());
+
+/**
+ * The argv prefix of a throwaway server, which starts in the first of its directories. SQL can call other servers, as
+ * `dblink` does, so the server has no network either. On a machine without a sandbox the prefix is empty, unless the
+ * server is for a preview, whose code might take it over.
+ */
+export async function serverSandbox(
+  program: string,
+  directories: readonly [string, ...string[]],
+  isForPreview: boolean,
+): Promise<readonly string[]> {
+  const bubblewrap = await findSandbox();
+  if (!bubblewrap.ok && isForPreview) {
+    throw new Error(`a server for a preview needs a sandbox. ${bubblewrap.refusal.reason}`);
+  }
+  if (!bubblewrap.ok) return [];
+  const write = Object.fromEntries(directories.map((path) => [path, path]));
+  const read = [DICTIONARIES, ...namesOf(program).map((path) => join(path, '../../share'))];
+  const mounts = await ownFiles({ hidden: [], programs: [program], read, write });
+  return sandboxCommand(bubblewrap.value, { ...separated(), mounts, cwd: directories[0] });
+}
