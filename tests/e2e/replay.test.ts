@@ -100,8 +100,10 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
   await fleet.commit({ 'shop/server.mjs': writesOutside + server(outside), 'shop/release.mjs': '' });
   assert.match((await fleet.idunn('up', 'shop', '--json')).out, /"code":"rehearsal-failed"/);
 
-  // Only a plain rehearsal reaches the socket, so it must decide about a program that needs one to start.
   const needsSocket = `await new Promise((done) => connect('${outside}/mail.sock').on('connect', done));\n`;
   await fleet.commit({ 'shop/server.mjs': needsSocket + server(outside) });
-  assert.match(await output('up', 'shop'), /not tried: the app did not get healthy on a copy/);
+  assert.match((await fleet.idunn('up', 'shop', '--json')).out, /a local socket to start, set network = true/);
+  assert.equal(mails, 0);
+  await writeFile(binding, `${await readFile(binding, 'utf8')}network = true\n`);
+  await output('up', 'shop');
 });

@@ -59,7 +59,8 @@ export const driversErrors = entries({
     reason: 'The new version did not become healthy on a copy of the data; the old version was not touched.',
     remedy:
       'Read the last health check and log lines, correct the program, and run idunn up again. If it needs the ' +
-      'network to start, set network = true under [rehearsal] in the binding; if more time, timeout_ms there.',
+      'network or a local socket to start, set network = true under [rehearsal] in the binding; if more time, ' +
+      'timeout_ms there.',
   }),
   'rehearsal-exposed': userFinal({
     reason: 'The rehearsal would use the live data, because Idunn cannot confine the program to a copy.',

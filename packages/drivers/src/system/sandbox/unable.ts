@@ -48,7 +48,7 @@ export function unable({ said, version, uid, setting }: Failure): Refusal {
     });
   }
   if (/^setpriv: /m.test(said)) {
-    return refusal('sandbox-not-makeable', `This machine does not let a sandbox change to the app’s user: ${words}`, {
+    return refusal('sandbox-not-makeable', `This machine does not let a sandbox change to the app’s user: ${words}.`, {
       remedy:
         'The app is not at fault. Find the security profile that confines bwrap with aa-status or journalctl -k, ' +
         'and exempt root from it. Then run idunn doctor.',

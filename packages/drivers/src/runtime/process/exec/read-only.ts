@@ -1,6 +1,6 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { processIds, readStat } from '../../../system/linux/proc.ts';
-import { OWN_PROC, readOnly } from '../../../system/sandbox/mounts.ts';
+import { OWN_PROC, readOnly, WHOLE_MACHINE } from '../../../system/sandbox/mounts.ts';
 import { probeSandbox } from '../../../system/sandbox/probe.ts';
 import { CONFINED_ROOT, NO_CAPABILITIES, type Sandbox, sandboxCommand } from '../../../system/sandbox/sandbox.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
@@ -13,7 +13,7 @@ export async function readOnlyWords(
   bubblewrap: string | null,
   paths: readonly string[],
   runs: RunsAs | null,
-  around: Omit<Sandbox, 'capabilities'>,
+  around: Omit<Sandbox, 'capabilities'> = { mounts: [WHOLE_MACHINE], namespaces: [] },
 ): Promise<Outcome<readonly string[]>> {
   if (bubblewrap === null) {
     return unenforceable({ reason: 'Bubblewrap is not installed.', remedy: 'Run apt-get install bubblewrap.' });

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, rmSync, statSync } from 'node:fs';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { forwardingTo } from '../../../runtime/process/database-relay/pipe.ts';
+import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { connect, inSession } from '../connection.ts';
 import { installedPrograms } from '../programs.ts';
 import { noPostgres, serverDirectory } from '../testing/server.ts';
@@ -51,3 +52,22 @@ for (const uid of own === 0 ? [0, 65_534] : [own]) {
     assert.deepEqual([readdirSync(directories.data), readdirSync(directories.sockets)], [[], []]);
   });
 }
+
+test('P5: SQL on a temporary server reaches no other server', {
+  skip: noPostgres() || (findBubblewrap() === null && 'it needs bubblewrap'),
+}, async (t) => {
+  const root = serverDirectory({});
+  chmodSync(root, 0o711);
+  t.after(() => rmSync(root, { recursive: true }));
+  const [programs] = await installedPrograms('server', '');
+  assert.ok(programs);
+  const servers = new TemporaryServers({ data: join(root, 'data'), sockets: join(root, 'sockets') });
+  await using server = await servers.start(programs, {}, t.signal);
+  await using other = createServer((client) => client.destroy()).listen(0, '127.0.0.1');
+  await once(other, 'listening');
+  const call = `SELECT dblink_connect('host=127.0.0.1 port=${(other.address() as AddressInfo).port}')`;
+  await inSession(server.urlOf('postgres'), async (session) => {
+    await session.query('CREATE EXTENSION dblink');
+    await assert.rejects(session.query(call), { detail: /Connection refused/ });
+  });
+});
