@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { placesOfDrivers } from '@idunn/release';
 import { begin } from './begin.ts';
@@ -10,6 +10,7 @@ import { until } from './until.ts';
 
 export const SOURCE = '/opt/src/shop';
 const COMMIT = 'git add . && git -c user.name=Ada -c user.email=ada@example.org commit -q --allow-empty -m Deploy';
+const PIPE = '/opt/shop-mail';
 const SECRET = 'only-for-the-program';
 
 /**
@@ -29,6 +30,8 @@ if ($role eq "idle" || $role eq "probe") {
   die "unwell with $ENV{TOKEN}\\n" if -e "$ENV{SCRATCH}/unwell";
   exit($< != 0 && $rights eq text("$ENV{SCRATCH}/rights") ? 0 : 1);
 }
+# 2049 is O_WRONLY | O_NONBLOCK, which fails if the pipe has no reader.
+if (sysopen(my $pipe, "${PIPE}", 2049)) { syswrite($pipe, "$role ") }
 mkdir $ENV{DATA};
 # So many uploads that a rehearsal lays an overlay over them.
 die "no uploads\\n" if $role eq "fails" && !-e "$ENV{DATA}/upload-150";
@@ -169,8 +172,14 @@ export async function runManagedTasks(t: TestContext, server: Server, place: Man
   await commit(1, releaseCommand('release'));
   const binding = bindingOf(place, (await sh('git rev-parse HEAD')).trim());
   await writeFile(server.path('/etc/idunn/bindings/shop.toml'), binding);
+  await sh(`mkfifo -m 666 ${PIPE}`);
+  await using pipe = await open(server.path(PIPE), 'r+');
   await sh('idunn secret set shop token; idunn up shop', SECRET);
   assert.equal(await whenWorking(), 'release web worker ', 'no rehearsal wrote the real state');
+  await pipe.write('.');
+  const { buffer, bytesRead } = await pipe.read();
+  const live = place.workload.includes('"container"') ? '.' : 'release web worker .';
+  assert.equal(buffer.toString('utf8', 0, bytesRead), live, 'no rehearsal wrote to a named pipe');
 
   await t.test('a probe command has the rights, secrets and scratch paths of its service', async () => {
     const { argv, scratch } = place.probe;

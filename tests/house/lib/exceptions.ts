@@ -133,6 +133,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/copy/clone.ts`, rule: 'write', because: 'copies a database by sharing its blocks' },
   { path: `${drivers}/state/trial/copy-for-trial.ts`, rule: 'write', because: 'copies what a rehearsal needs' },
   { path: `${drivers}/state/trial/mounter.ts`, rule: 'write', because: 'makes the layers of an overlay' },
+  { path: `${drivers}/system/sandbox/machine-overlays.ts`, rule: 'write', because: 'makes mount points' },
+  { path: `${drivers}/runtime/process/tasks/try-sandbox.ts`, rule: 'write', because: 'gives a sandbox its /tmp' },
   { path: `${drivers}/state/trial/small-tables.ts`, rule: 'write', because: 'removes a copy that is not consistent' },
   { path: `${drivers}/state/trial/trial-copy.ts`, rule: 'write', because: 'records where a copy lies' },
   { path: `${drivers}/state/copy/sparse.ts`, rule: 'write', because: 'writes files with holes' },

@@ -1,5 +1,5 @@
 /** The fields of a /proc/self/mountinfo line that matter for a store. */
-export interface Mount {
+export interface MountInfo {
   readonly point: string;
   readonly kind: string;
   /** The directories that an overlay is made of. */
@@ -7,7 +7,7 @@ export interface Mount {
 }
 
 /** Parses mountinfo, and decodes the octal escapes in paths. */
-export function parseMounts(mountinfo: string): readonly Mount[] {
+export function parseMounts(mountinfo: string): readonly MountInfo[] {
   return mountinfo.split('\n').flatMap((line) => {
     const [left = '', right = ''] = line.split(' - ');
     const point = left.split(' ')[4];
@@ -37,7 +37,7 @@ const unescape = (path: string): string =>
  * Why two processes could see different files at this real path, or `null`. Idunn and the program must share one
  * database.
  */
-export function secondFace(path: string, mounts: readonly Mount[]): string | null {
+export function secondFace(path: string, mounts: readonly MountInfo[]): string | null {
   if (mounts.some((mount) => mount.point === path)) return 'it is a mount point of its own';
   const overlay = mounts.find((mount) => mount.layers.some((layer) => path.startsWith(`${layer}/`)));
   return overlay === undefined ? null : `it is also reached through the overlay ${overlay.point}`;

@@ -10,7 +10,8 @@ import type { Overlay } from '../copy/copy-orders.ts';
 import { DETACH, type MounterAnswer, mountPoints, type OverlaidCopy, type OverlayRequest } from './overlays.ts';
 
 /*
- * Mounts the overlays of a copy and of the machine, and keeps them until its input ends, as it does when the daemon dies.
+ * Mounts the overlays of a copy and of the machine, and keeps them until its input ends, as it does
+ * when the daemon dies.
  *
  * The live store is the lowest layer, which the kernel never writes. The incumbent does, and the kernel's manual says
  * that the view is then undefined, without a crash or deadlock. A file may thus look older or newer than the copy.

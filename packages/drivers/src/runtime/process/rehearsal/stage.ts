@@ -27,7 +27,7 @@ import { releaseFiles } from '../tasks/release-files.ts';
 import { runAsChild } from '../tasks/runner.ts';
 import { type TaskSandbox, withTaskSandbox } from '../tasks/sandbox.ts';
 import type { RunTask } from '../tasks/task.ts';
-import { type Confinement, underManager } from '../tasks/under-manager.ts';
+import { type TaskConfinement, underManager } from '../tasks/under-manager.ts';
 import type { View } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
@@ -213,7 +213,7 @@ const countsAsRehearsal = ({ replay }: RehearsalRequest): boolean =>
   replay === undefined || replay.rehearsalMs !== undefined;
 
 /** Only the binding's `rehearsal.network` lets a program on a copy reach anything real, and never in a preview. */
-function reachOf({ request: { launch, rehearsal, replay }, options }: Staging): Omit<Confinement, 'copy'> {
+function reachOf({ request: { launch, rehearsal, replay }, options }: Staging): Omit<TaskConfinement, 'copy'> {
   const reach = launch.isolated ? 'preview' : rehearsal.network === true ? 'granted' : 'copy';
   return { reach, hasNetwork: reach === 'granted', hidden: [...(options.hidden?.() ?? []), ...(replay?.hidden ?? [])] };
 }

@@ -1,7 +1,8 @@
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { type FindSandbox, probeSandbox } from '../../../system/sandbox/probe.ts';
 import { type TaskSandbox, withTaskSandbox } from './sandbox.ts';
 
@@ -33,6 +34,6 @@ export async function tryCopySandbox(find: FindSandbox, hidden: readonly string[
       return probed.ok ? ok({ hasOverlays }) : probed;
     });
   } finally {
-    await rm(directory, { recursive: true, force: true });
+    await removeTree(directory);
   }
 }

@@ -10,13 +10,15 @@ import { runUnderManager } from './runner.ts';
 import { socketsExcept, type TaskSandbox } from './sandbox.ts';
 import type { RunTask } from './task.ts';
 
-export type Confinement = Pick<TaskSandbox, 'reach' | 'hasNetwork' | 'copy'> & { readonly hidden: readonly string[] };
+export type TaskConfinement = Pick<TaskSandbox, 'reach' | 'hasNetwork' | 'copy'> & {
+  readonly hidden: readonly string[];
+};
 
 /** Prepares a task in a container or a unit, which reaches no more than it would in the sandbox. */
 export function underManager(
   manager: ProcessManager,
   order: LaunchOrder,
-  { reach, hasNetwork, copy, hidden: fleetPaths }: Confinement,
+  { reach, hasNetwork, copy, hidden: fleetPaths }: TaskConfinement,
   options: ProcessDriverOptions,
 ): RunTask {
   const hidden = reach === 'granted' ? [] : [...SOCKET_DIRECTORIES, ...fleetPaths];
