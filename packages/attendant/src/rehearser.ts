@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import { readFileSync, renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 // The machine's timers do not keep this process alive while its program is down.
 import { setTimeout as pause } from 'node:timers/promises';
+import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
 import { type Listener, listenerOf, runsBesideFirst, strayDatabases } from '@idunn/kernel/ownership';
 import { realMachine } from '@idunn/workload/attending';
 import { z } from 'zod';
@@ -89,7 +90,10 @@ let isHealthy = false;
 const begunMs = statSync(ordersFile).mtimeMs;
 const startedMs = machine.monotonicMs();
 let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as ChildProcess, { pid: 1 }) : begin(orders);
-const withdrawTimeout = machine.after(orders.timeoutMs, () =>
+const waitedMs = watchCpuWait(machine, () => (program.pid === 1 ? [1, ...descendants()] : descendants()));
+/** A rehearsal has a low priority, so time in which the program waits for CPU is not held against it. */
+const patientMachine = { ...machine, ...withoutWaiting(machine, waitedMs) };
+const withdrawTimeout = patientMachine.after(orders.timeoutMs, () =>
   end(false, {
     ...newest,
     said: `${newest.said}; it was not healthy within ${orders.timeoutMs / 1_000} s`,
@@ -116,7 +120,7 @@ async function look(): Promise<void> {
   let health = healthOf('unproven');
   for (;;) {
     const before = newest.said;
-    newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, machine), orders, listener);
+    newest = await ofItself(await lookAt({ probe, endpoint, socket, timeoutMs }, patientMachine), orders, listener);
     if (over) return;
     health = judge(health, newest.good, { successes, failures: successes });
     if (health.verdict === 'good') return orders.replay?.isRehearsal === false ? replayAtOnce() : accompany();
@@ -143,7 +147,7 @@ async function replay({ requests, repeated, restartMs }: NonNullable<Orders['rep
     ask(request, index) {
       // The mark tells which of the program's output belongs to the request.
       unlessRefused(() => writeSync(1, `idunn: request ${index}\n`));
-      return askPage(request, address, machine);
+      return askPage(request, address, patientMachine);
     },
     recover: () => recover(restartMs),
     pause,
@@ -158,13 +162,14 @@ function beginCompanions(): void {
 
 async function recover(restartMs: number): Promise<boolean> {
   const answers = async (): Promise<boolean> =>
-    (await lookAt({ ...orders, timeoutMs: orders.probeTimeoutMs }, machine)).good;
+    (await lookAt({ ...orders, timeoutMs: orders.probeTimeoutMs }, patientMachine)).good;
   // A blocked program still accepts connections, so only a request shows that it works.
   if (orders.probe.kind === 'http' && (await answers())) return true;
   if (program.pid === 1) return false;
   for (const pid of descendants()) unlessRefused(() => process.kill(pid, 'SIGKILL'));
-  const untilMs = machine.monotonicMs() + restartMs;
-  const runs = (): boolean => (program.exitCode ?? program.signalCode) === null && machine.monotonicMs() < untilMs;
+  let isLate = false;
+  patientMachine.after(restartMs, () => (isLate = true));
+  const runs = (): boolean => (program.exitCode ?? program.signalCode) === null && !isLate;
   while (runs()) await pause(FIRST_PAUSE_MS);
   program = begin(orders).on('error', () => {});
   do {

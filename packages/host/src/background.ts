@@ -9,18 +9,24 @@ const rootsOf = ({ roots }: AnyPlan): readonly string[] =>
   [roots?.output, roots?.release].flatMap((one) => (one ? dirname(one) : []));
 
 /** Makes builds yield to what serves, and returns the means to do so for other work. */
-export function openBackground({ directories, timers, warn }: HostOptions, releases: ReleaseService) {
+export function openBackground({ directories, clock, timers, warn }: HostOptions, releases: ReleaseService) {
   const { cache, state, releases: installed } = directories;
   const freeCaches = () => releases.freeCaches().catch((error: unknown) => warn('caches', messageOf(error)));
   const gaugesOf = (kind: string) => gaugesFor(kind === 'build' ? cache : state, installed);
-  const inBackground = createBackground({ timers, gaugesOf, freeCaches });
+  const inBackground = createBackground({ clock, timers, gaugesOf, freeCaches });
   const release: ReleaseService = {
     ...releases,
     freeCaches,
     materialize: (plan, signal, progress) =>
-      inBackground('build', signal, (stop) => releases.materialize(plan, stop, progress), rootsOf(plan)),
+      inBackground('build', signal, (stop) => releases.materialize(plan, stop, progress), {
+        directories: rootsOf(plan),
+        progress,
+      }),
     seal: (plan, signal, progress) =>
-      inBackground('build', signal, (stop) => releases.seal(plan, stop, progress), rootsOf(plan)),
+      inBackground('build', signal, (stop) => releases.seal(plan, stop, progress), {
+        directories: rootsOf(plan),
+        progress,
+      }),
   };
   return { inBackground, release };
 }

@@ -67,7 +67,8 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const { workload, linux } = runtime;
   const traffic = await openRoutes(options, runtime, digests);
   const machineFacts = { ...runtime.machineFacts, barTo: traffic.barTo };
-  const asBuild: LocalReleaseOptions['inBackground'] = (signal, work) => inBackground('build', signal, work);
+  const asBuild: LocalReleaseOptions['inBackground'] = (signal, work, progress) =>
+    inBackground('build', signal, work, { progress });
   const {
     release: built,
     tools,
@@ -76,7 +77,9 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   } = createReleases(options, { ...runtime, machineFacts }, digests, asBuild);
   const { inBackground, release } = openBackground(options, built);
   const rehearse: typeof workload.rehearse = (request, signal, progress) =>
-    inBackground('rehearsal', signal, (stop) => workload.rehearse(inLocalContainer(request), stop, progress));
+    inBackground('rehearsal', signal, (stop) => workload.rehearse(inLocalContainer(request), stop, progress), {
+      progress,
+    });
   const { channel, attendant } = connectPrograms(workload, {
     audience: { fleet, machine },
     authorityKey: key.signingKey,

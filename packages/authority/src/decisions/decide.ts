@@ -31,13 +31,14 @@ import { flagOverdue, restartGivesWay } from './restart/giving-way.ts';
 import { outOfShare, stagesGiveWay } from './rollout/leaving.ts';
 import { decideSite } from './site/decide-site.ts';
 import { withoutState } from './state/steps.ts';
+import { withoutWaits } from './steps/deadline.ts';
 import { type Decision, enter, persist } from './steps/decision.ts';
 import { bootOf, can, type DeployEvidence } from './steps/evidence.ts';
 import { decideBy, type Fallible } from './steps/steps.ts';
 
 /** The next step of a transaction. Pure: it cannot act or read a clock, so the same inputs give the same step. */
 export function decide(recorded: TransactionRecord, e: DeployEvidence): Decision {
-  const tx = withoutSilence(recorded, e);
+  const tx = withoutWaits(withoutSilence(recorded, e), e);
   const silent = whileSilent(tx, e);
   if (silent !== null) return silent;
   const interruption =

@@ -67,7 +67,7 @@ function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): str
 function remarkLines(told: Reported, style: Style): string[] {
   if (told.kind !== 'event' || told.event.event !== 'progress') return [];
   const { step, text } = told.event;
-  const isRemark = step === 'cache' || step === 'rollout' || /^reused .* from the cache: /.test(text);
+  const isRemark = ['busy', 'cache', 'rollout'].includes(step) || /^reused .* from the cache: /.test(text);
   return isRemark ? [style.dim(`    ${step}: ${printable(text)}`)] : [];
 }
 

@@ -22,7 +22,8 @@ export function tryRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsT
     raw.writeHead(200, { 'content-type': 'application/x-ndjson', [API_HEADER]: API_VERSION }).flushHeaders();
     const done = await parts
       .try(asked, AbortSignal.any([signal, closing.signal]), (note) => {
-        const line = JSON.stringify({ schema: 'idunn.try-progress/v1', ...note });
+        if (note.waitedMs !== undefined && note.text === '') return;
+        const line = JSON.stringify({ schema: 'idunn.try-progress/v1', step: note.step, text: note.text });
         if (raw.writableLength < UNSENT_BYTES) raw.write(`${line}\n`);
       })
       .catch((fault: unknown) => {

@@ -41,7 +41,7 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
     return engine.withUnrecordedBuild(target, async (): Promise<Outcome<TrialObservation>> => {
       const lines: string[] = [];
       const sealed = await release.seal(plan, signal, (note) => {
-        if (lines.push(note.text) > BUILD_LINES) lines.shift();
+        if (note.waitedMs === undefined && lines.push(note.text) > BUILD_LINES) lines.shift();
         progress(note);
       });
       if (!sealed.ok) return failedBuild(plan, sealed.refusal);

@@ -7,10 +7,14 @@ export interface BackgroundWork {
   addChild(child: Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>): void;
   /** The same for processes that a manager starts. They are also killed at a shortage, since a manager is slow to. */
   addProcesses(find: () => Promise<readonly number[]>): void;
-  /** Watches one more disk. */
-  addDisk(directory: string): Promise<void>;
+  /** Watches one more disk. A container engine is slow to stop, so its fast writing is cancelled earlier. */
+  addDisk(directory: string, writer?: 'engine'): Promise<void>;
   /** Whether the work was cancelled because a disk ran short. */
   lacksDisk(): boolean;
+  /** How long the work has waited for CPU or for its turn. */
+  waitedMs(): number;
+  /** The work waits for its turn until the result is called. */
+  enterQueue(): () => void;
 }
 
 /**
@@ -18,3 +22,12 @@ export interface BackgroundWork {
  * there is none, and nothing yields.
  */
 export const backgroundWork = new AsyncLocalStorage<BackgroundWork>();
+
+/** Wraps a task that is put into a queue. Until the task starts, the caller's background work counts as waiting. */
+export function queued<T>(task: () => T): () => T {
+  const leaveQueue = backgroundWork.getStore()?.enterQueue();
+  return () => {
+    leaveQueue?.();
+    return task();
+  };
+}

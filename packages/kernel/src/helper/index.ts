@@ -1,10 +1,12 @@
-export { type BackgroundWork, backgroundWork } from './background.ts';
+export { type BackgroundWork, backgroundWork, queued } from './background.ts';
 export { boundedLog, type EventLogFile } from './bounded-log.ts';
 export { installedBuild } from './build.ts';
 export { ownBundles } from './bundles.ts';
+export { type CpuSample, CpuWaitMeter, sampleCpu, threadsOf } from './cpu-wait.ts';
 export * from './descriptors.ts';
 export { type IdunnInstallation, installationAt, installationOf, ownInstallation } from './installation.ts';
 export { readLines, writeLine } from './lines.ts';
 export * from './link.ts';
 export * from './run-program.ts';
 export { type HelperLaunch, startHelper } from './start.ts';
+export { MOST_LIMIT_FACTOR, watchCpuWait, withoutWaiting, workTimers } from './time-limit.ts';

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
 import { backgroundWork } from './background.ts';
+import { workTimers } from './time-limit.ts';
 
 /** The default timeout. */
 const LIMIT_MS = 600_000;
@@ -41,7 +42,7 @@ export function runProgram<Answer>(program: URL, orders: object, context: CopyCo
     });
     backgroundWork.getStore()?.addChild(child);
     const stop = (): void => void child.kill('SIGKILL');
-    const withdraw = timers.after(limitMs, () => {
+    const withdraw = workTimers(timers).after(limitMs, () => {
       complained = `it took more than ${limitMs / 60_000} minutes`;
       stop();
     });

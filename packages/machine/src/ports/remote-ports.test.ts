@@ -136,6 +136,20 @@ test('a release whose record is larger than a frame arrives whole', async (t) =>
   assert.equal(must(await remote.release.installed(sealed.release)).artifacts[0]?.files.length, 8_000);
 });
 
+test('all the time that a build has waited arrives, even if lines are left out', async (t) => {
+  const { remote } = await bench(t, {
+    release: {
+      async seal(_plan, _signal, progress) {
+        for (let line = 1; line <= 2_000; line += 1) progress({ step: 'busy', text: 'waits', waitedMs: 5 });
+        return ok({ ...sealedOf(plan.target), stepsMs: 1 });
+      },
+    },
+  });
+  let totalMs = 0;
+  must(await remote.release.seal(plan, t.signal, ({ waitedMs = 0 }) => void (totalMs += waitedMs)));
+  assert.equal(totalMs, 10_000);
+});
+
 test('a talkative build costs the link a bounded share, and its first and last lines arrive', async (t) => {
   const { remote, pair } = await bench(t, {
     release: {

@@ -4,11 +4,11 @@ import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { Caller } from '../connection.ts';
 import { CALLS, type CarriedPorts, replySchema } from './calls.ts';
-import { list, object, text } from './common-shapes.ts';
+import { count, list, object, text } from './common-shapes.ts';
 import type { CallRow } from './row.ts';
 import { type SealSecret, sendSecrets, storedSecretsOf } from './secret-calls.ts';
 
-const notesSchema = list(object({ step: text, text }));
+const notesSchema = list(object({ step: text, text, waitedMs: z.exactOptional(count) }));
 
 /**
  * Creates a port whose methods are calls to the agent. An optional method exists only while the agent's greeting lists

@@ -7,8 +7,16 @@ import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { TrialChoices } from '../plan/for-trial.ts';
 
-/** Progress of long work. For display only, never an input to a decision. */
-export type ReleaseProgress = (note: { readonly step: string; readonly text: string }) => void;
+/** Progress of long work. `step` and `text` are only for display. */
+export type ReleaseProgress = (note: {
+  readonly step: string;
+  readonly text: string;
+  /**
+   * How long the work has waited for CPU or for its turn since its last such note. The deadline moves by that. Such a
+   * note is not shown if its text is empty.
+   */
+  readonly waitedMs?: number;
+}) => void;
 
 /**
  * A compiled plan, and the time spent fetching its source over the network, which does not count as Idunn's own time.

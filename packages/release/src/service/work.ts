@@ -1,10 +1,11 @@
 import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
+import { queued } from '@idunn/kernel/helper';
 import { isErrno } from '../adapters/files.ts';
 
 /** Runs work for the same key in sequence. Work for different keys runs concurrently. */
 export function createLanes(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
   const turns = new Turns();
-  return (key, work) => turns.take(key, work);
+  return (key, work) => turns.take(key, queued(work));
 }
 
 /** Turns a disk error into a refusal of that step (F28). Any other exception is a bug in Idunn. */

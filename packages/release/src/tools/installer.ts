@@ -4,7 +4,7 @@ import { appendFile, chmod, mkdir, readFile, rename, rm, symlink, writeFile } fr
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
-import { backgroundWork } from '@idunn/kernel/helper';
+import { backgroundWork, workTimers } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import type { PinnedTool } from '../model/plan.ts';
 import type { ToolInstaller } from '../ports/tool-port.ts';
@@ -23,7 +23,7 @@ const UNZIPPERS = [
   ['/usr/bin/python3', '-c', 'import bz2, sys; sys.stdout.buffer.write(bz2.open(sys.argv[1]).read())'],
 ];
 const COUNT_MS = 2_000;
-const LIMITS = { timeout: 30 * 60_000, maxBuffer: 64 * 1_048_576 };
+const LIMITS = { timeMs: 30 * 60_000, outputBytes: 64 * 1_048_576 };
 
 /** Each tool's package at conda-forge, and further words for its solver. Maven and Gradle use the service's Java. */
 const CONDA: Partial<Record<ToolName, readonly string[]>> = {
@@ -71,9 +71,16 @@ export async function openInstaller(
   const env = { ...mirrors.variables, PATH: '/usr/bin:/bin', HOME: work, MAMBA_ROOT_PREFIX: join(work, 'conda') };
 
   async function run(file: string, ...words: readonly string[]): Promise<Buffer> {
-    const running = promisify(execFile)(file, words, { ...LIMITS, env, cwd: work, signal, encoding: 'buffer' });
+    const running = promisify(execFile)(file, words, {
+      maxBuffer: LIMITS.outputBytes,
+      env,
+      cwd: work,
+      signal,
+      encoding: 'buffer',
+    });
     backgroundWork.getStore()?.addChild(running.child);
-    const { stdout } = await running.catch((error: Error & { stdout?: Buffer; stderr?: Buffer }) => {
+    const cancel = workTimers(systemTimers).after(LIMITS.timeMs, () => running.child.kill());
+    const { stdout } = await running.finally(cancel).catch((error: Error & { stdout?: Buffer; stderr?: Buffer }) => {
       throw new Error((String(error.stderr ?? '') || String(error.stdout ?? '') || error.message).trim().slice(-600));
     });
     return stdout;

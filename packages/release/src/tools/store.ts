@@ -37,7 +37,11 @@ export interface ToolStoreOptions {
   /** `work` is a directory of the installer's own, on the file system of the tools. */
   readonly openInstaller: (work: string, order: ToolOrder, signal: AbortSignal) => Promise<ToolInstaller>;
   readonly inBackground?:
-    | (<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<Outcome<T>>) => Promise<Outcome<T>>)
+    | (<T>(
+        signal: AbortSignal,
+        work: (signal: AbortSignal) => Promise<Outcome<T>>,
+        progress: ToolOrder['progress'],
+      ) => Promise<Outcome<T>>)
     | undefined;
 }
 
@@ -115,7 +119,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         if (!isReady) order.onInstall?.();
         const tool = isReady
           ? ok(pinned)
-          : await inTurn(WORK, () => inBackground(signal, (stop) => install(order, name, asked, stop)));
+          : await inBackground(signal, (stop) => inTurn(WORK, () => install(order, name, asked, stop)), order.progress);
         // After a cancellation the downloads stay, so the next attempt gets further. A full disk needs their room.
         if (!tool.ok && !signal.aborted) await inTurn(WORK, () => removeTree(join(root, WORK)));
         if (!tool.ok) return tool;

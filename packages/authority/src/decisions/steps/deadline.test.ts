@@ -29,3 +29,10 @@ test('the installation of tools has a time limit of its own', () => {
   assert.notEqual(after(PLAN_DEADLINE_MS).kind, 'persist');
   assert.match(JSON.stringify(after(PLAN_DEADLINE_MS + TOOLS_DEADLINE_MS)), /tools were not installed within 30 min/);
 });
+
+test('a deadline moves by the time that background work has waited', () => {
+  const after = (ms: number) =>
+    decide(transaction({ phase: 'planned' }), { ...evidence({ now: laterBy(ms) }), waitedMs: 7_000 });
+  assert.notEqual(after(PLAN_DEADLINE_MS + 6_999).kind, 'persist');
+  assert.match(JSON.stringify(after(PLAN_DEADLINE_MS + 7_000)), /phase-deadline/);
+});

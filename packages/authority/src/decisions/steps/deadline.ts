@@ -60,6 +60,10 @@ const scriptMs = ({ launch, deadlines }: Plan): number => (launch.becomes === un
 const total = (deadlines: PhaseDeadlines, names: readonly (keyof PhaseDeadlines)[]): number =>
   names.reduce((sum, name) => sum + deadlines[name], 0);
 
+/** The transaction as decisions see it: deadlines are paused while its background work waits. This is not recorded. */
+export const withoutWaits = (tx: TransactionRecord, { waitedMs }: DeployEvidence): TransactionRecord =>
+  waitedMs === undefined ? tx : { ...tx, clock: { ...tx.clock, pausedMs: tx.clock.pausedMs + waitedMs } };
+
 /** The phase's deadline in monotonic milliseconds; `null` if it has none or a freeze stops the clock (I8). */
 export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | null): number | null {
   // A restart has no deadline, because its candidate is the only running copy of the admitted release (I9).

@@ -23,6 +23,8 @@ export class EffectRunner {
   /** By effect key, oldest first. Decisions read this object itself, so that no step has to copy it. */
   readonly answers: Record<string, EffectAnswer> = {};
   installsTools = false;
+  /** How long this phase's effects have waited for CPU or for their turn. */
+  waitedMs = 0;
   readonly #running = new Map<string, { readonly effect: Effect; readonly abort: AbortController }>();
 
   get memory(): EffectMemory {
@@ -67,7 +69,11 @@ export class EffectRunner {
     if (begun === undefined) return;
     const { effect, abort } = begun;
     const { ports, library, takenPorts } = core;
-    const { target, progress, onAnswer } = owner;
+    const { target, onAnswer } = owner;
+    const progress: Performing['progress'] = ({ waitedMs = 0, ...note }) => {
+      if (!abort.signal.aborted) this.waitedMs += waitedMs;
+      if (waitedMs === 0 || note.text !== '') owner.progress(note);
+    };
     const attempts = (this.answers[key]?.attempts ?? 0) + 1;
     const machine = machineFor(ports, target);
     const onInstall = (): void => void (this.installsTools = true);
@@ -116,8 +122,9 @@ export class EffectRunner {
     for (const key of Object.keys(this.answers)) delete this.answers[key];
   }
 
-  /** Aborts the effects that decisions do not wait for, and ignores their answers. */
+  /** At the end of a phase, aborts the effects that decisions do not wait for, and ignores their answers. */
   abandonLong(): void {
+    this.waitedMs = 0;
     for (const [key, { effect, abort }] of this.#running) {
       if (!isLong(effect.kind)) continue;
       abort.abort();

@@ -1,4 +1,4 @@
-import type { AnyPlan, Plan } from '@idunn/release';
+import type { AnyPlan, Plan, ReleaseProgress } from '@idunn/release';
 import type { EffectKind } from '../../decisions/steps/effects.ts';
 import { type FleetPorts, type MachinePorts } from '../../ports/engine-ports.ts';
 import type { Library } from '../library.ts';
@@ -11,7 +11,7 @@ export interface Performing {
   readonly library: Library;
   readonly target: string;
   readonly signal: AbortSignal;
-  readonly progress: (note: { readonly step: string; readonly text: string }) => void;
+  readonly progress: ReleaseProgress;
   readonly onInstall?: () => void;
   readonly takenPorts: (except: string | null) => readonly number[];
 }

@@ -72,6 +72,7 @@ export async function gather(
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo: core.machines?.boundTo(target, plan?.machine) } : null),
     ...(run.effects.installsTools ? { installsTools: true } : null),
+    ...(run.effects.waitedMs > 0 ? { waitedMs: run.effects.waitedMs } : null),
     now: moment(core.ports.clock),
     capabilities: capabilitiesFor(core.ports, target.target, currentRoute(plan, plans)),
     home: core.ports.home?.standing(target.target),

@@ -1,4 +1,5 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MOST_LIMIT_FACTOR } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
 import { emptyImage, ownNode } from '../../runtime/containers/own-node.ts';
@@ -22,7 +23,7 @@ export interface AnchorContext {
 /**
  * Starts an idle container whose namespaces the build's commands join, and returns its pid. It has the network that the
  * binding grants. Podman lets a command keep running after its build is cancelled, but the kernel kills it with this
- * container. The container exits by itself at the step's time limit, even if the daemon has died.
+ * container. The container exits by itself at the step's latest end, even if the daemon has died.
  */
 export async function startAnchor(engine: ContainerEngine, context: AnchorContext): Promise<Outcome<number>> {
   const { name, labels, uid, limits, egress, timeoutMs } = context;
@@ -37,7 +38,12 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
   const held = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
   const made = await createLimited(engine, name, {
     Image: image.value.Id,
-    Entrypoint: [...(forwarder?.words ?? []), ...node.words, '-e', `setTimeout(() => {}, ${timeoutMs})`],
+    Entrypoint: [
+      ...(forwarder?.words ?? []),
+      ...node.words,
+      '-e',
+      `setTimeout(() => {}, ${MOST_LIMIT_FACTOR * timeoutMs})`,
+    ],
     Env: [],
     User: user.value,
     Labels: labels,

@@ -43,7 +43,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   }
   const isPodman = described.value.startsWith('Podman');
   const store = await engine.storeDirectory();
-  if (store !== null) await backgroundWork.getStore()?.addDisk(store);
+  if (store !== null) await backgroundWork.getStore()?.addDisk(store, 'engine');
   const prepared = await prepareBuild(engine, site, stages, described.value);
   if (!prepared.ok) {
     ended();

@@ -2,6 +2,7 @@ import { realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
+import { workTimers } from '@idunn/kernel/helper';
 import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
 import { type Redactor, redactorOf } from '../../runtime/activations/log-file.ts';
 import { gatherSecrets, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
@@ -62,7 +63,7 @@ export async function runStep<Grant extends RunnerGrant>(
     started.value.kill();
   };
   const withdraw = (): void => end('withdrawn');
-  const withdrawTimer = timers.after(step.timeoutMs, () => end('timed-out'));
+  const withdrawTimer = workTimers(timers).after(step.timeoutMs, () => end('timed-out'));
   signal.addEventListener('abort', withdraw, { once: true });
   if (signal.aborted) withdraw();
   try {

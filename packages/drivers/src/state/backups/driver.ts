@@ -1,5 +1,6 @@
 import type { RestorePort } from '@idunn/authority';
 import { messageOf, type Outcome, ok, type Timers } from '@idunn/kernel';
+import { queued } from '@idunn/kernel/helper';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import type { BackupFile } from './directory.ts';
 import { withWarnings } from './manifest.ts';
@@ -62,7 +63,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
 
   /** One piece of work at a time for each state, so that no backup copies half of a restore. */
   async function inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T> {
-    const turn = (turns.get(stateRoot) ?? swept).then(work);
+    const turn = (turns.get(stateRoot) ?? swept).then(queued(work));
     const settled = turn.catch(() => {});
     turns.set(stateRoot, settled);
     await settled;

@@ -62,8 +62,11 @@ export class Migrations implements MigrationPort {
     await this.#swept;
     const rehearse: MigrationDeps['rehearse'] = (request, stop) => this.#deps.rehearse(request, stop, progress);
     const { inBackground = inForeground } = this.#deps;
-    return inBackground('rehearsal', signal, (stop) =>
-      rehearseChange({ ...this.#deps, rehearse }, forRehearsal(change), stop),
+    return inBackground(
+      'rehearsal',
+      signal,
+      (stop) => rehearseChange({ ...this.#deps, rehearse }, forRehearsal(change), stop),
+      { progress },
     );
   };
 

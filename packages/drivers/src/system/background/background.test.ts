@@ -9,19 +9,22 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
 import { createBackground } from './background.ts';
+import { canRaisePriority, PERMANENT_NICE } from './priority.ts';
 
 const MIB = 1_048_576;
 const reasonOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'done' : outcome.refusal.reason);
 const untilStopped = (signal: AbortSignal) =>
   once(signal, 'abort').then(() => refused(refusal('work-aborted', 'Withdrawn.')));
 
-function machineWith(free: { memory: number; disk: number }) {
+function machineWith(free: { memory: number; disk: number }, isSlowToStop = false) {
   const [timers, counts] = [new FakeTime(), { freed: 0, kills: 0 }];
   const inBackground = createBackground({
     timers,
+    clock: timers.clock,
     gaugesOf: () =>
       (['memory', 'disk'] as const).map((resource) => ({
         resource,
+        isSlowToStop,
         directory: '/var',
         free: () => free[resource] * MIB,
       })),
@@ -46,12 +49,53 @@ test('caches go first, and what the cancelled work left goes too', async (t) => 
   const { free, timers, counts, inBackground } = machineWith({ memory: 9_000, disk: 400 });
   const running = inBackground('backup', t.signal, untilStopped);
   free.disk = 210;
-  timers.pass(50);
+  timers.pass(250);
   assert.equal(counts.freed, 1);
-  free.disk = 199;
-  timers.pass(10);
-  assert.match(reasonOf(await running), /^The backup was stopped.*space on the disk of \/var \(199 MiB left/);
+  free.disk = 63;
+  timers.pass(50);
+  assert.match(reasonOf(await running), /^The backup was stopped.*space on the disk of \/var \(63 MiB left/);
   assert.equal(counts.freed, 2);
+});
+
+test('work that fits its disk is not cancelled', async (t) => {
+  for (const kind of ['build', 'rehearsal', 'backup', 'verification'] as const) {
+    const { free, timers, inBackground } = machineWith({ memory: 9_000, disk: 400 });
+    const wasStopped = await inBackground(kind, t.signal, async (signal) => {
+      free.disk = 64;
+      timers.pass(1_000);
+      return ok(signal.aborted);
+    });
+    assert.deepEqual(wasStopped, ok(false));
+  }
+});
+
+test('a container engine is cancelled earlier only while it writes fast', async (t) => {
+  const leftAt = async (stepMiB: number) => {
+    const { free, timers, inBackground } = machineWith({ memory: 9_000, disk: 1_000 }, true);
+    return inBackground('build', t.signal, async (signal) => {
+      for (; !signal.aborted; await turn()) {
+        free.disk -= stepMiB;
+        timers.pass(250);
+      }
+      return ok(free.disk);
+    });
+  };
+  assert.deepEqual([await leftAt(1), await leftAt(100)], [ok(65), ok(200)]);
+});
+
+test('the way out of a full disk depends on what the caches gave back', async (t) => {
+  const remedyWith = async (freeAfter: number): Promise<string> => {
+    const { free, timers, inBackground } = machineWith({ memory: 9_000, disk: 400 });
+    const running = inBackground('build', t.signal, untilStopped);
+    free.disk = 60;
+    timers.pass(250);
+    free.disk = freeAfter;
+    const outcome = await running;
+    assert.match(reasonOf(outcome), /60 MiB left, of 400 MiB at its start; Idunn keeps 64 MiB free/);
+    return outcome.ok ? '' : outcome.refusal.remedy;
+  };
+  assert.match(await remedyWith(400), /^It needs more than the 400 MiB that were free/);
+  assert.match(await remedyWith(900), /900 MiB are free now. Try again/);
 });
 
 test('a machine that is low already still does something small', async (t) => {
@@ -88,5 +132,5 @@ test('a child is lowered with the children that it already has', { skip: process
   });
   assert.equal(backgroundWork.getStore(), undefined);
   assert.equal(readFileSync(`/proc/${grandchild}/oom_score_adj`, 'utf8'), '1000\n');
-  assert.ok(getPriority(grandchild) >= 10);
+  assert.ok(getPriority(grandchild) >= (canRaisePriority() ? 10 : PERMANENT_NICE));
 });

@@ -1,12 +1,14 @@
-import { type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { backgroundWork } from '@idunn/kernel/helper';
+import { type Clock, type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { backgroundWork, sampleCpu } from '@idunn/kernel/helper';
+import type { ReleaseProgress } from '@idunn/release';
 import { oomKills } from '../memory.ts';
+import { reportWaiting } from './report-waiting.ts';
 import { describeShortage, diskGauges, type Gauge, MORE_MEMORY } from './room.ts';
 import { WorkWatch } from './watch.ts';
 
 /**
- * At `nice` 10, work gets a tenth of a busy core. At 19 it would get so little that the fix for a program that spins
- * could not be deployed. A rehearsal gets a quarter, because it has a time limit and predicts the pause.
+ * At `nice` 10, work has a tenth of a service's weight. A rehearsal has a third, because it predicts the pause. Work that
+ * starves gets more from its `CpuFloor`.
  */
 const KINDS = {
   build: {
@@ -20,15 +22,26 @@ const KINDS = {
   verification: { name: 'The check of the backup', code: 'backup-no-space', nice: 5, otherwise: '' },
 } as const;
 
+const STARVED = { leastMs: 10_000, share: 3 / 4 } as const;
+
 /** How a killed program shows in a refusal: by its signal, a shell's status or message, or its silence. */
 const KILLED = /SIGKILL|\b137\b|\b[Kk]illed\b|without a (?:result|verdict)/;
 
 export interface BackgroundOptions {
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly gaugesOf: (kind: keyof typeof KINDS) => readonly Gauge[];
   /** Deletes what Idunn can make again, and what failed builds left. Must not throw. */
   readonly freeCaches: () => Promise<void>;
   readonly countKills?: () => number;
+  readonly sample?: typeof sampleCpu;
+}
+
+interface WorkOptions {
+  /** Where this work writes, besides the usual places of its kind. */
+  readonly directories?: readonly string[];
+  /** Hears how long the work waits. */
+  readonly progress?: ReleaseProgress | undefined;
 }
 
 /** Runs work so that it yields to what serves. `work` must end soon after its signal is aborted. */
@@ -36,8 +49,7 @@ export type InBackground = <T>(
   kind: keyof typeof KINDS,
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<Outcome<T>>,
-  /** Where this work writes, besides the usual places of its kind. */
-  directories?: readonly string[],
+  options?: WorkOptions,
 ) => Promise<Outcome<T>>;
 
 /** For a driver that was given no `InBackground`. */
@@ -45,12 +57,13 @@ export const inForeground: InBackground = (_kind, signal, work) => work(signal);
 
 /** The work's programs get less CPU and are killed first. It is cancelled before memory or a disk runs out. */
 export function createBackground(options: BackgroundOptions): InBackground {
-  const { timers, gaugesOf, freeCaches, countKills = oomKills } = options;
-  return async (kind, outer, work, directories = []) => {
+  const { clock, timers, gaugesOf, freeCaches, countKills = oomKills, sample = sampleCpu } = options;
+  return async (kind, outer, work, { directories = [], progress = () => {} } = {}) => {
     const { name, code, nice, otherwise } = KINDS[kind];
-    const killsBefore = countKills();
+    const [killsBefore, startedMs] = [countKills(), clock.monotonicMs()];
     const gauges = [...gaugesOf(kind), ...directories.flatMap(diskGauges)];
-    const watch = new WorkWatch({ timers, nice, gauges, onTight: () => void freeCaches() });
+    const onWaited = reportWaiting(name, progress);
+    const watch = new WorkWatch({ clock, timers, sample, nice, gauges, onWaited, onTight: () => void freeCaches() });
     const run = async () => work(AbortSignal.any([outer, watch.signal]));
     const outcome = await backgroundWork.run(watch, run).catch((error: unknown) => {
       if (watch.signal.aborted) return refused(refusal(code, name));
@@ -59,13 +72,24 @@ export function createBackground(options: BackgroundOptions): InBackground {
     });
     const shortage = watch.end();
     if (outcome.ok || outer.aborted) return outcome;
-    if (shortage === null) return countKills() > killsBefore ? refused(withKill(outcome.refusal, otherwise)) : outcome;
+    if (shortage === null) {
+      const why = withWaiting(outcome.refusal, watch.waitedMs(), clock.monotonicMs() - startedMs);
+      return refused(countKills() > killsBefore ? withKill(why, otherwise) : why);
+    }
     if (shortage.resource !== 'memory') await freeCaches();
-    const { cause, remedy } = describeShortage(shortage);
+    const { cause, remedy } = describeShortage(shortage, shortage.read());
     const reason = `${name} was stopped to protect the running services: ${cause}.`;
     const { lastLines } = Object(outcome.refusal.detail) as { lastLines?: string[] };
     return refused(refusal(code, reason, { remedy: remedy + otherwise, ...(lastLines && { detail: { lastLines } }) }));
   };
+}
+
+/** Work that has mostly waited may have met the latest end of its time limit, or a limit of its own. */
+function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
+  if (waitedMs < Math.max(STARVED.leastMs, STARVED.share * tookMs)) return why;
+  const [waited, took] = [waitedMs, tookMs].map((ms) => Math.round(ms / 1_000));
+  const busy = `The machine was busy: this work waited for ${waited} of its ${took} s.`;
+  return { ...why, remedy: `${why.remedy} ${busy} If it ran out of time, try again under less load.` };
 }
 
 /** The kernel was faster than the watch. A step that met its own limit says so already. */

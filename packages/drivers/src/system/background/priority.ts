@@ -1,5 +1,6 @@
-import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
+import { readlinkSync, writeFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
+import { threadsOf } from '@idunn/kernel/helper';
 import { processIds, readStat } from '../linux/proc.ts';
 import { kernelFile } from '../memory.ts';
 
@@ -15,16 +16,30 @@ export function ifAllowed<T>(act: () => T): T | null {
   }
 }
 
-/** Lowers a process's claim to memory, CPU and disk time, which follows `nice`. Its later children inherit that. */
-export function lowerPriority(pid: number, nice: number): void {
+const CAP_SYS_NICE = 1n << 23n;
+/** The most `nice` that work gets if Idunn could not take it back. It leaves half of a service's weight. */
+export const PERMANENT_NICE = 3;
+
+/** Raising a priority takes CAP_SYS_NICE, which does not count in a user namespace. */
+export function canRaisePriority(): boolean {
+  const capabilities = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(kernelFile('/proc/self/status'))?.[1] ?? 0}`);
+  return (capabilities & CAP_SYS_NICE) !== 0n && kernelFile('/proc/self/uid_map').includes('4294967295');
+}
+
+/**
+ * Sets a process's claim to memory, CPU and disk time, which follows `nice`. Its later children inherit that. Threads
+ * get at most `mostNice`, and one that has chosen more keeps it.
+ */
+export function lowerPriority(pid: number, nice: number, mostNice: number = nice): void {
   ifAllowed(() => writeFileSync(`/proc/${pid}/oom_score_adj`, String(KILLED_FIRST)));
   ifAllowed(() => {
-    if (getPriority(pid) >= nice) return;
-    setPriority(pid, nice);
+    const [current, wanted] = [getPriority(pid), Math.max(getPriority(), Math.min(nice, mostNice))];
+    if (current === wanted || current > mostNice) return;
+    setPriority(pid, wanted);
     // On Linux, each thread has a priority of its own.
-    for (const thread of readdirSync(`/proc/${pid}/task`)) ifAllowed(() => setPriority(Number(thread), nice));
+    for (const thread of threadsOf(pid)) ifAllowed(() => setPriority(thread, wanted));
   });
-  // With autogroups, `nice` counts only within a session. See sched(7).
+  // With autogroups, `nice` counts only within a session. See sched(7). Any user may take this one back.
   const session = kernelFile(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ')[3];
   if (session === String(pid)) ifAllowed(() => writeFileSync(`/proc/${pid}/autogroup`, String(nice)));
 }

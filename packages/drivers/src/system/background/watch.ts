@@ -1,31 +1,43 @@
 import { statfs } from 'node:fs/promises';
-import type { Timers } from '@idunn/kernel';
-import type { BackgroundWork } from '@idunn/kernel/helper';
+import type { Clock, Timers } from '@idunn/kernel';
+import { type BackgroundWork, type CpuSample, CpuWaitMeter } from '@idunn/kernel/helper';
 import { unfitFileSystem } from '../linux/file-systems.ts';
-import { ifAllowed, lowerPriority, withDescendants } from './priority.ts';
+import { CpuFloor } from './cpu-floor.ts';
+import { canRaisePriority, ifAllowed, lowerPriority, PERMANENT_NICE, withDescendants } from './priority.ts';
+import type { WaitCause } from './report-waiting.ts';
 import { diskGauges, type Gauge, type GaugeReading, isShort, isTight, nextLookMs } from './room.ts';
 
-/** How often new processes are searched for. Most have inherited their priority. */
+/** How often new processes are searched for, and their use of CPU is sampled. */
 const SEARCH_MS = 250;
 
 type Child = Parameters<BackgroundWork['addChild']>[0];
 
 export interface WatchOptions {
+  readonly clock: Clock;
   readonly timers: Timers;
+  readonly sample: (pids: readonly number[]) => CpuSample;
   readonly nice: number;
   readonly gauges: readonly Gauge[];
   /** Called once, when a disk gets tight. */
   readonly onTight: () => void;
+  /** Called after each sample. */
+  readonly onWaited: (totalMs: number, cause: WaitCause) => void;
 }
 
 /** Follows the processes of one piece of background work, and the room that it leaves. */
 export class WorkWatch implements BackgroundWork {
   readonly #options: WatchOptions;
-  readonly #gauges = new Map<Gauge, number>();
+  readonly #gauges = new Map<Gauge, { readonly freeAtStart: number; freeBefore: readonly [number, number] }>();
   readonly #finders: (() => Promise<readonly number[]>)[] = [];
   readonly #parents = new Map<number, number>();
   readonly #short = new AbortController();
   readonly #cancel = { look: (): void => {}, search: (): void => {} };
+  readonly #cpu = new CpuWaitMeter();
+  readonly #floor: CpuFloor;
+  readonly #mostNice: number;
+  #sampledAtMs: number;
+  #queues = 0;
+  #queuedMs = 0;
   #children: readonly Child[] = [];
   #shortage: GaugeReading | null = null;
   #wasTight = false;
@@ -33,6 +45,9 @@ export class WorkWatch implements BackgroundWork {
 
   constructor(options: WatchOptions) {
     this.#options = options;
+    this.#floor = new CpuFloor(options.nice);
+    this.#mostNice = canRaisePriority() ? options.nice : PERMANENT_NICE;
+    this.#sampledAtMs = options.clock.monotonicMs();
     this.#add(options.gauges);
     this.#cancel.search = options.timers.after(SEARCH_MS, () => void this.#search());
   }
@@ -45,21 +60,31 @@ export class WorkWatch implements BackgroundWork {
   addChild(child: Child): void {
     if (child.pid === undefined || this.#hasEnded) return;
     this.#children = [...this.#children, child];
-    lowerPriority(child.pid, this.#options.nice);
+    lowerPriority(child.pid, this.#floor.nice, this.#mostNice);
   }
 
   addProcesses(find: () => Promise<readonly number[]>): void {
     this.#finders.push(find);
   }
 
-  async addDisk(directory: string): Promise<void> {
+  async addDisk(directory: string, writer?: 'engine'): Promise<void> {
     const disk = await statfs(directory).catch(() => null);
     // A network's disk may hang a synchronous read, and no service has its data there.
-    if (disk !== null && unfitFileSystem(disk.type) === null) this.#add(diskGauges(directory));
+    if (disk === null || unfitFileSystem(disk.type) !== null) return;
+    this.#add(diskGauges(directory).map((gauge) => ({ ...gauge, isSlowToStop: writer === 'engine' })));
   }
 
   lacksDisk(): boolean {
     return this.#shortage !== null && this.#shortage.resource !== 'memory';
+  }
+
+  waitedMs(): number {
+    return this.#cpu.waitedMs + this.#queuedMs;
+  }
+
+  enterQueue(): () => void {
+    this.#queues += 1;
+    return () => void (this.#queues -= 1);
   }
 
   /** Returns the shortage, also one that came since the last look. */
@@ -71,12 +96,21 @@ export class WorkWatch implements BackgroundWork {
   }
 
   #add(gauges: readonly Gauge[]): void {
-    for (const gauge of gauges) this.#gauges.set(gauge, gauge.free());
+    for (const gauge of gauges) {
+      const free = gauge.free();
+      this.#gauges.set(gauge, { freeAtStart: free, freeBefore: [free, free] });
+    }
     this.#look();
   }
 
   #read(): readonly GaugeReading[] {
-    return [...this.#gauges].map(([gauge, freeAtStart]) => ({ ...gauge, free: gauge.free(), freeAtStart }));
+    return [...this.#gauges].map(([gauge, { freeAtStart, freeBefore }]) => ({
+      ...gauge,
+      read: gauge.free,
+      free: gauge.free(),
+      freeAtStart,
+      freeRecently: freeBefore[0],
+    }));
   }
 
   #look(): void {
@@ -105,13 +139,28 @@ export class WorkWatch implements BackgroundWork {
   }
 
   async #search(): Promise<void> {
-    const { timers, nice } = this.#options;
     const found = await this.#found();
     if (this.#hasEnded) return;
     // A pid names its child only until that is reaped (F12).
     this.#children = this.#children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     const roots = [...found, ...this.#children.flatMap(({ pid }) => pid ?? [])];
-    for (const pid of withDescendants(roots, this.#parents)) lowerPriority(pid, nice);
-    this.#cancel.search = timers.after(SEARCH_MS, () => void this.#search());
+    const pids = withDescendants(roots, this.#parents);
+    this.#sample(pids);
+    for (const pid of pids) lowerPriority(pid, this.#floor.nice, this.#mostNice);
+    this.#cancel.search = this.#options.timers.after(SEARCH_MS, () => void this.#search());
+  }
+
+  #sample(pids: readonly number[]): void {
+    const { clock, sample, onWaited } = this.#options;
+    const elapsedMs = clock.monotonicMs() - this.#sampledAtMs;
+    this.#sampledAtMs += elapsedMs;
+    const isQueued = this.#queues > 0 && pids.length === 0;
+    if (isQueued) this.#queuedMs += elapsedMs;
+    else this.#cpu.add(sample(pids), elapsedMs);
+    this.#floor.adjust(this.#cpu);
+    onWaited(this.waitedMs(), isQueued ? 'its turn' : 'CPU');
+    for (const [gauge, past] of this.#gauges) {
+      if (gauge.isSlowToStop) past.freeBefore = [past.freeBefore[1], gauge.free()];
+    }
   }
 }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { workTimers } from '@idunn/kernel/helper';
 import { longestSettleMs, type ManagerContract, type ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, orWithoutOverlays } from '../../../state/trial/fallback.ts';
 import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
@@ -195,7 +196,7 @@ export class Rehearsals {
     // The last request may be followed by one more start.
     const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
     const extraMs = replayMs + longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
-    const cancel = options.timers.after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
+    const cancel = workTimers(options.timers).after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
     const watched = { result: staged.value.result, secrets: place.files.keptSecrets };
     const endReports = reportProbes(watched, options.timers, request.progress);

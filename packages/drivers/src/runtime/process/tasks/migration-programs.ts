@@ -2,6 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateChange } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { workTimers } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { Plan, ReleasePort } from '@idunn/release';
 import { stateOf } from '../../../state/backups/restore.ts';
@@ -257,7 +258,7 @@ export class MigrationPrograms implements MigrationTasks {
     const limits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
     logs.keep(log, limits);
     const overdue = new AbortController();
-    const cancel = timers.after(timeoutMs, () => overdue.abort());
+    const cancel = workTimers(timers).after(timeoutMs, () => overdue.abort());
     const ended = await run(AbortSignal.any([signal, overdue.signal])).finally(() => {
       cancel();
       logs.finish(log, limits);

@@ -3,8 +3,11 @@ import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, w
 import { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { systemTimers } from '@idunn/kernel';
+import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
 import { libc, runsBesideFirst } from '@idunn/kernel/ownership';
 import type { ObservedRun } from '@idunn/release';
+import { processIds } from '../../../system/linux/proc.ts';
 import { NO_REDIS } from '../rehearsal/empty-redis.ts';
 import { listeningSockets, openDecoys } from './network.ts';
 import type { ExplorerOrders, ExplorerResult } from './orders.ts';
@@ -33,14 +36,19 @@ const notTheApps = listeningSockets().flatMap(({ port }) => (isBeside && port ==
 const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
 const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 
+const time = { ...systemTimers, monotonicMs: () => performance.now() };
+const waitedMs = watchCpuWait(time, () => processIds().filter((pid) => pid !== process.pid));
+/** A trial has a low priority, so time in which the app waits for CPU is not held against it. */
+const workedMs = (): number => performance.now() - waitedMs();
+
 await runEach('migration');
 const service = begin('service', { ...orders, name: 'service' });
-const untilMs = performance.now() + orders.timeoutMs;
+const untilMs = workedMs() + orders.timeoutMs;
 const at = await whereItAnswers();
 const processes = programs.filter(({ kind }) => kind === 'process');
 for (const one of processes) begin('process', one);
 const settled = pause(Math.max(0, ...processes.map(({ settleMs }) => settleMs)));
-const pages = at !== null && trial.speaksHttp ? await askPages(at, orders, untilMs) : [];
+const pages = at !== null && trial.speaksHttp ? await askPages(at, orders, untilMs + waitedMs()) : [];
 const ports = listening();
 await settled;
 await runEach('command');
@@ -89,7 +97,10 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
 async function runEach(kind: ObservedRun['kind']): Promise<void> {
   for (const one of programs.filter((program) => program.kind === kind)) {
     const { run, ended, pid } = begin(kind, one);
-    const isLate = (await Promise.race([ended, pause(one.timeoutMs, 'late')])) === 'late';
+    const late = new Promise((resolve) =>
+      withoutWaiting(time, waitedMs).after(one.timeoutMs ?? 0, () => resolve('late')),
+    );
+    const isLate = (await Promise.race([ended, late])) === 'late';
     if (run.exitCode && trial.withoutRedis && run.output.includes(NO_REDIS)) run.output += `\n${NO_NETWORK}\n`;
     if (!isLate || pid === undefined) continue;
     process.kill(-pid, 'SIGKILL');
@@ -102,7 +113,7 @@ async function runEach(kind: ObservedRun['kind']): Promise<void> {
 async function whereItAnswers(): Promise<ServiceAddress | null> {
   const socketPath = trial.port === undefined ? orders.socket : null;
   let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
-  for (; service.run.end === 'running' && performance.now() < untilMs; await pause(LOOK_MS)) {
+  for (; service.run.end === 'running' && workedMs() < untilMs; await pause(LOOK_MS)) {
     if (socketPath !== null && existsSync(socketPath)) return { socketPath };
     const open = listening().map(({ address, port }) => ({
       host: address.replace(/^(0\.0\.0\.0|::)$/, '127.0.0.1'),

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DatabaseAccess } from '@idunn/authority';
 import { DEFAULT_HOME, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { workTimers } from '@idunn/kernel/helper';
 import { containerOf, type Plan, type TryRequest } from '@idunn/release';
 import { NO_STORES } from '../../../state/migration/replay.ts';
 import type { OverlayUse } from '../../../state/trial/fallback.ts';
@@ -96,7 +97,7 @@ export async function tryStart(
   if (!staged.ok) return staged;
   const limitMs = roles.reduce((sum, { timeoutMs }) => sum + timeoutMs, rehearsal.timeoutMs + EXPLORING_MS);
   const overdue = new AbortController();
-  const cancel = options.timers.after(limitMs, () => overdue.abort());
+  const cancel = workTimers(options.timers).after(limitMs, () => overdue.abort());
   const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(cancel);
   if (!ended.ok) return ended;
   const redactor = await redactorFor(place.files.keptSecrets);

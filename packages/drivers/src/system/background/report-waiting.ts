@@ -1,0 +1,21 @@
+import type { ReleaseProgress } from '@idunn/release';
+
+const NOTE_EVERY_MS = 1_000;
+/** A note has a text after this much waiting, and whenever that has doubled. So a long wait takes few lines. */
+const FIRST_TEXT_MS = 5_000;
+
+export type WaitCause = 'CPU' | 'its turn';
+
+/** Tells the operator and the engine, which moves its deadline, that work waits. The result takes the total so far. */
+export function reportWaiting(name: string, progress: ReleaseProgress): (totalMs: number, cause: WaitCause) => void {
+  let [reportedMs, nextTextMs] = [0, FIRST_TEXT_MS];
+  return (totalMs, cause) => {
+    const waitedMs = Math.floor(totalMs - reportedMs);
+    if (waitedMs < NOTE_EVERY_MS) return;
+    reportedMs += waitedMs;
+    if (totalMs < nextTextMs) return progress({ step: 'busy', text: '', waitedMs });
+    nextTextMs = 2 * totalMs;
+    const text = `${name} waits for ${cause}. Its time limits are extended, so far by ${Math.round(totalMs / 1_000)} s.`;
+    progress({ step: 'busy', text, waitedMs });
+  };
+}
