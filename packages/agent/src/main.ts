@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { inspect } from 'node:util';
 import type { HostSystem } from '@idunn/host';
 import { linuxSystem } from '@idunn/host';
 import { ON_WINDOWS, randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { isCollectedHandle } from '@idunn/kernel/helper';
 import { agentProgram } from './program.ts';
 
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
@@ -13,6 +15,10 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
 process.umask(process.umask(0o077) | 0o022);
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
 process.on('SIGHUP', () => undefined);
+process.on('uncaughtException', (error) => {
+  process.stderr.write(`${inspect(error)}\n`);
+  if (!isCollectedHandle(error)) process.exit(1);
+});
 
 const folder = resolve(process.argv[1] ?? '.');
 

@@ -16,6 +16,7 @@ import {
   systemClock,
   systemTimers,
 } from '@idunn/kernel';
+import { isCollectedHandle } from '@idunn/kernel/helper';
 import { faultsOf, renderFaults } from '@idunn/release';
 import { problemOf } from './api/answer.ts';
 import { compose } from './compose.ts';
@@ -113,6 +114,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   process.on('SIGTERM', end).on('SIGINT', end);
   process.on('SIGHUP', () => undefined);
   process.on('uncaughtException', (error) => {
+    if (isCollectedHandle(error)) return log.error({ err: error }, 'a job left a file open; it is closed now');
     // An internal error. Exit, and the next daemon resumes from the records (I6).
     log.fatal({ err: error }, 'the daemon exits after an internal error');
     process.stderr.write(`${error.stack ?? error.message}\n`);

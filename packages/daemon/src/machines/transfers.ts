@@ -1,6 +1,7 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import type { RemotePorts, UploadKind } from '@idunn/machine';
 import {
   type AnyPlan,
@@ -63,8 +64,7 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     // If neither machine has a file, the agent takes it from the last release, or refuses.
     for (const { id, sha256, file } of files) {
       if (artifacts.includes(sha256) || !existsSync(file)) continue;
-      await using bytes = createReadStream(file);
-      const sent = await send(`the artifact ${id}`, { kind: 'artifact' }, bytes);
+      const sent = await send(`the artifact ${id}`, { kind: 'artifact' }, fileChunks(file));
       if (!sent.ok) return sent;
     }
     if (taken === null || hasBuild) return ok(null);

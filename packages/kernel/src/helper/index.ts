@@ -7,6 +7,7 @@ export * from './descriptors.ts';
 export { type IdunnInstallation, installationAt, installationOf, ownInstallation } from './installation.ts';
 export { readLines, writeLine } from './lines.ts';
 export * from './link.ts';
+export * from './open-files.ts';
 export * from './run-program.ts';
 export { type HelperLaunch, startHelper } from './start.ts';
 export { MOST_LIMIT_FACTOR, watchCpuWait, withoutWaiting, workTimers } from './time-limit.ts';

@@ -1,7 +1,7 @@
-import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Digest, digestJson, isDigest } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { absentAsNull, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
@@ -99,7 +99,7 @@ async function anyHolds(root: string, files: readonly ArtifactFile[], texts: rea
     await giveWay();
     const small = readSmall(join(root, path));
     let seen = Buffer.alloc(0);
-    for await (const piece of small === null ? createReadStream(join(root, path)) : [small]) {
+    for await (const piece of small === null ? fileChunks(join(root, path)) : [small]) {
       seen = Buffer.concat([seen.subarray(-overlap), piece]);
       if (texts.some((text) => seen.includes(text))) return true;
     }

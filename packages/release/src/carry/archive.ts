@@ -19,9 +19,10 @@ const LIST_LIMIT_BYTES = 256 * 1_048_576;
 /** The stream is not a complete, valid archive. */
 export class BrokenArchive extends Error {}
 
-/** An error in the source or the codec reaches the reader of the returned stream. */
-const through = (source: Archive, codec: ReturnType<typeof createGzip>): Archive =>
-  pipeline(Readable.from(source, { objectMode: false }), codec, () => undefined);
+/** Reads nothing of the source until the result is read. An error in the source or the codec reaches the reader. */
+async function* through(source: Archive, codec: ReturnType<typeof createGzip>): Archive {
+  yield* pipeline(Readable.from(source, { objectMode: false }), codec, () => undefined);
+}
 
 /** `root` holds one entry for each artifact. */
 export function packArchive(root: string, artifacts: readonly SealedArtifact[]): Archive {

@@ -1,8 +1,8 @@
 import { createPublicKey } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, type Digest, envelopeSchema, type SigningKey, signEnvelope, signedBy } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
 
 export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;
@@ -88,7 +88,7 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
       await mkdir(entry, { recursive: true });
       for (const path of [directory, entry]) await chmod(path, 0o711);
       // Under root a copy would keep the owner that the sandbox gave its source.
-      await writeFile(join(entry, FILE), createReadStream(output), { flag: 'wx', mode: 0o600 });
+      await writeFile(join(entry, FILE), fileChunks(output), { flag: 'wx', mode: 0o600 });
       await chmod(join(entry, FILE), 0o444);
       const envelope = signed(name, await digestFile(output));
       await writeFile(join(entry, SIGNATURE), JSON.stringify(envelope), { flag: 'wx', mode: 0o400 });

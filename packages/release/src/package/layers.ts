@@ -1,13 +1,12 @@
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
-import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
 import { type Outcome, ok } from '@idunn/kernel';
-import { pack } from 'tar-stream';
+import { fileChunks } from '@idunn/kernel/helper';
 import { isErrno } from '../adapters/files.ts';
-import { tarEntries } from '../adapters/tar.ts';
+import { tarEntries, tarOf } from '../adapters/tar.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import { contentOf } from '../prebuilt/decompress.ts';
 import { packageAltered } from './manifest.ts';
@@ -17,22 +16,14 @@ const ENTRY_BYTES = 12_288;
 
 /** Writes `root/ID` as tar+zstd, in file list order and without times or owners, so the bytes are reproducible. */
 export async function packLayer(root: string, of: SealedArtifact, to: string, signal: AbortSignal): Promise<void> {
-  const tar = pack();
-  const fill = async (): Promise<void> => {
+  const tar = tarOf(async (add) => {
     for (const { path, bytes, executable, link } of of.files) {
       const header = { name: posix.join(of.id, path), mode: executable ? 0o755 : 0o644, mtime: new Date(0) };
-      if (link !== undefined) tar.entry({ ...header, type: 'symlink', linkname: link });
-      else await pipeline(createReadStream(join(root, of.id, path)), tar.entry({ ...header, size: bytes }), { signal });
+      if (link !== undefined) await add({ ...header, type: 'symlink', linkname: link });
+      else await add({ ...header, size: bytes }, fileChunks(join(root, of.id, path)));
     }
-    tar.finalize();
-  };
-  fill().catch((error: Error) => tar.destroy(error));
-  await pipeline(
-    Readable.from(tar, { objectMode: false }),
-    createZstdCompress(),
-    createWriteStream(to, { mode: 0o600 }),
-    { signal },
-  );
+  });
+  await pipeline(tar, createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });
 }
 
 /**

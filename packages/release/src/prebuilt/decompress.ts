@@ -1,7 +1,7 @@
-import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { fileChunks } from '@idunn/kernel/helper';
 
 /** Why a file cannot become an artifact. The message is written to follow the file's name. */
 export class Unusable extends Error {
@@ -36,7 +36,7 @@ export async function packingOf(file: string): Promise<Packing> {
  * The bytes of a file, decompressed if it is gzip or zstd. Throws past the limit, so a small file cannot fill the disk.
  */
 export async function* contentOf(file: string, packing: Packing, limitBytes: number): AsyncGenerator<Buffer> {
-  const read = createReadStream(file);
+  const read = fileChunks(file);
   const decoder = packing === 'gzip' ? createGunzip() : packing === 'zstd' ? createZstdDecompress() : null;
   let bytes = 0;
   try {

@@ -1,6 +1,7 @@
 import { createReadStream, readSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import type { DatabaseVerdict } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { judgeDatabase, openDatabase } from '@idunn/kernel/state-files';
 import { openPiece, type Page, type Pages } from './piece.ts';
 
@@ -37,7 +38,7 @@ export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
 export async function differenceOf(orders: Comparison): Promise<string | null> {
   switch (orders.kind) {
     case 'compare-piece': {
-      await using piece = await openPiece(createReadStream(orders.source));
+      await using piece = await openPiece(fileChunks(orders.source));
       return await difference(orders.file, piece.head.pages * piece.head.pageBytes, piece.pages);
     }
     case 'compare-database': {

@@ -1,7 +1,7 @@
-import { createReadStream } from 'node:fs';
 import { type FileHandle, stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import type { Evidence } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { type BlobBucket, KEYS, type Listed } from '@idunn/region';
 import { must } from '../copies/attempt.ts';
 import { chainTo, isFull, nameOf, spanOf } from './chain.ts';
@@ -89,10 +89,11 @@ export class PieceShelf {
   async store(name: string, file: string, signal: AbortSignal, progress?: (share: number) => void): Promise<void> {
     const { size } = await stat(file);
     async function* counted(): AsyncIterable<Uint8Array> {
-      const stream = createReadStream(file, { highWaterMark: 1_048_576 });
-      for await (const chunk of stream) {
-        progress?.(stream.bytesRead / size);
-        yield chunk as Buffer;
+      let readBytes = 0;
+      for await (const chunk of fileChunks(file, { highWaterMark: 1_048_576 })) {
+        readBytes += chunk.length;
+        progress?.(readBytes / size);
+        yield chunk;
       }
     }
     signal.throwIfAborted();

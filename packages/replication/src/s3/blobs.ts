@@ -1,4 +1,3 @@
-import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import {
   AbortMultipartUploadCommand,
@@ -13,6 +12,7 @@ import {
   UploadPartCopyCommand,
 } from '@aws-sdk/client-s3';
 import { absent, messageOf, type Outcome, ok, refusal, refused, seen, sideBySide, unknown } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import type { BlobBucket } from '@idunn/region';
 import { withChecksum } from './checksum.ts';
 import { type S3Connection, STALL_MS } from './connection.ts';
@@ -83,7 +83,7 @@ export function blobsOf({ blobs: client, location }: S3Connection, sizes: PartSi
 
   return {
     upload: (key, content, signal) =>
-      outcome(upload(key, 'file' in content ? createReadStream(content.file) : content, signal), 'stored'),
+      outcome(upload(key, 'file' in content ? fileChunks(content.file) : content, signal), 'stored'),
 
     async download(key, range, signal) {
       const Range = range === undefined ? undefined : `bytes=${range[0]}-${range[1]}`;

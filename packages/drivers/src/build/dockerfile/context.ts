@@ -1,11 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { lstat, readdir, readFile, readlink, realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Ignoring, ignoring } from '@idunn/kernel/dockerfile';
-import { type Pack, pack } from 'tar-stream';
+import { fileChunks } from '@idunn/kernel/helper';
+import type { AddEntry } from '@idunn/release/tar';
 
 /** The name of the rewritten Dockerfile in the context. */
 export const BUILD_FILE = '.idunn-dockerfile';
@@ -40,24 +38,14 @@ export async function ignoringOf(tree: string, dockerfile: string, context: stri
   return ok(ignoring(''));
 }
 
-/** A tar stream of what `fill` adds. */
-export function tarOf(fill: (tar: Pack) => Promise<void>): Readable {
-  const tar = pack();
-  fill(tar).then(
-    () => tar.finalize(),
-    (error: Error) => tar.destroy(error),
-  );
-  return Readable.from(tar, { objectMode: false });
-}
-
 /** Adds the Dockerfile, and an ignore file that keeps it out of `COPY . .`. */
-export function addDockerfile(tar: Pack, text: string): void {
-  tar.entry({ name: BUILD_FILE }, text);
-  tar.entry({ name: '.dockerignore' }, `${BUILD_FILE}\n.dockerignore\n`);
+export async function addDockerfile(add: AddEntry, text: string): Promise<void> {
+  await add({ name: BUILD_FILE }, text);
+  await add({ name: '.dockerignore' }, `${BUILD_FILE}\n.dockerignore\n`);
 }
 
 /** Adds the files that are not ignored, with the modes of an ordinary checkout. Follows no symlink. */
-export async function addDirectory(tar: Pack, top: string, rules: Ignoring, below = ''): Promise<void> {
+export async function addDirectory(add: AddEntry, top: string, rules: Ignoring, below = ''): Promise<void> {
   for (const child of (await readdir(join(top, below))).sort()) {
     const name = join(below, child);
     if (name === BUILD_FILE || IGNORE_FILES.includes(name)) continue;
@@ -65,10 +53,10 @@ export async function addDirectory(tar: Pack, top: string, rules: Ignoring, belo
     const [found, isIgnored] = [await lstat(path), rules.ignores(name)];
     const header = { name, mtime: found.mtime, mode: found.mode & 0o100 ? 0o755 : 0o644 };
     if (found.isDirectory()) {
-      if (!isIgnored) tar.entry({ ...header, type: 'directory' });
-      if (!isIgnored || rules.hasExceptions) await addDirectory(tar, top, rules, name);
+      if (!isIgnored) await add({ ...header, type: 'directory' });
+      if (!isIgnored || rules.hasExceptions) await addDirectory(add, top, rules, name);
     } else if (isIgnored) continue;
-    else if (found.isSymbolicLink()) tar.entry({ ...header, type: 'symlink', linkname: await readlink(path) });
-    else if (found.isFile()) await pipeline(createReadStream(path), tar.entry({ ...header, size: found.size }));
+    else if (found.isSymbolicLink()) await add({ ...header, type: 'symlink', linkname: await readlink(path) });
+    else if (found.isFile()) await add({ ...header, size: found.size }, fileChunks(path));
   }
 }

@@ -44,6 +44,5 @@ export async function engineBuild(
     return refused(refusal('step-failed', failure || 'The engine ended the build without an image.'));
   };
   const built = await call(socket, { method: 'POST', path: '/build', query, body: context, signal }, read);
-  context.destroy();
   return built.ok ? built.value : built;
 }

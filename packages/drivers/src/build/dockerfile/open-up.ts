@@ -1,12 +1,8 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
-import { tarEntries } from '@idunn/release/tar';
-import type { Header, Pack } from 'tar-stream';
+import { type AddEntry, type TarHeader, tarEntries } from '@idunn/release/tar';
 import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
-
-type Entry = Partial<Header> & Pick<Header, 'name'>;
 
 const OF_THE_ENGINE = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
 const OF_THE_SYSTEM = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$)/;
@@ -22,7 +18,7 @@ const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
  * An image expects to run as root or as its `USER`, but Idunn runs it as the binding's user. Returns an entry that
  * gives the owner's permissions to `IMAGE_GROUP`, which the program joins. Returns `null` if the file needs no change.
  */
-export function openedEntry(header: Entry, workingDirectory: string): Entry | null {
+export function openedEntry(header: TarHeader, workingDirectory: string): TarHeader | null {
   const { type, uid = 0, mode = 0, size = 0 } = header;
   const path = posix.resolve('/', header.name);
   if (OF_THE_ENGINE.test(path) || (type !== 'file' && type !== 'directory')) return null;
@@ -50,15 +46,15 @@ export function homeOf(user: string, accounts: string): string | null {
  * Reads an image's file system from a tar stream, and adds the entries that `openedEntry` changes. Returns the image's
  * `/etc/passwd`.
  */
-export async function addOpened(tar: Pack, files: Readable, workingDirectory: string): Promise<string> {
+export async function addOpened(add: AddEntry, files: Readable, workingDirectory: string): Promise<string> {
   let accounts = '';
   for await (const entry of tarEntries(files)) {
     const opened = openedEntry(entry.header, workingDirectory);
     const { name, size } = entry.header;
     if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
       accounts = (await buffer(entry)).toString();
-    } else if (opened?.type === 'file') await pipeline(entry, tar.entry(opened));
-    else if (opened !== null) tar.entry(opened);
+    } else if (opened?.type === 'file') await add(opened, entry);
+    else if (opened !== null) await add(opened);
   }
   return accounts;
 }

@@ -4,11 +4,12 @@ import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type DockerfileGrant, targetOf } from '@idunn/release';
+import { tarOf } from '@idunn/release/tar';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import type { StepContext } from '../runner/confinement.ts';
 import { type BaseImage, grantedImages, pullBase } from './base-images.ts';
-import { addDirectory, addDockerfile, ignoringOf, inTree, tarOf, textInTree } from './context.ts';
+import { addDirectory, addDockerfile, ignoringOf, inTree, textInTree } from './context.ts';
 import { NeedsNetwork } from './flags.ts';
 import { BUILD_LABEL, layerKey, layerOwner, shortHash } from './layers.ts';
 import { rewrite } from './rewrite.ts';
@@ -112,14 +113,14 @@ async function prepare(
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
   return ok({
     context: () =>
-      tarOf(async (tar) => {
-        await addDirectory(tar, top, rules.value);
-        for (const [name, text] of rewritten.files) tar.entry({ name }, text);
+      tarOf(async (add) => {
+        await addDirectory(add, top, rules.value);
+        for (const [name, text] of rewritten.files) await add({ name }, text);
         // Podman moves these out of the context before it builds.
         for (const [at, value] of [...(isPodman ? rewritten.secrets.values() : [])].entries()) {
-          tar.entry({ name: secretFile(at), mode: 0o600 }, value);
+          await add({ name: secretFile(at), mode: 0o600 }, value);
         }
-        addDockerfile(tar, rewritten.text);
+        await addDockerfile(add, rewritten.text);
       }),
     args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...egress },
     secrets: rewritten.secrets,

@@ -1,11 +1,13 @@
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
+import { tarOf } from '@idunn/release/tar';
 import { confined } from '../../runtime/containers/confined.ts';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
-import { addDockerfile, tarOf } from './context.ts';
+import { addDockerfile } from './context.ts';
 import { type Built, engineBuild } from './engine-build.ts';
 import { BUILD_LABEL } from './layers.ts';
 import { addOpened, homeOf } from './open-up.ts';
@@ -42,8 +44,8 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningC
   let accounts = '';
   const listed = made.ok
     ? await engine.download(`/containers/${name}/export`, signal, (files) => {
-        const opened = tarOf(async (tar) => {
-          accounts = await addOpened(tar, files, workingDirectory);
+        const opened = tarOf(async (add) => {
+          accounts = await addOpened(add, files, workingDirectory);
         });
         return pipeline(opened, createWriteStream(layer, { mode: 0o600 }));
       })
@@ -55,9 +57,12 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningC
   const home = homeOf(User ?? '', accounts);
   const isUnset = (line: string): boolean => (Env ?? []).every((one) => one.split('=')[0] !== line.split('=')[0]);
   const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
-  const context = tarOf(async (tar) => {
-    await pipeline(createReadStream(layer), tar.entry({ name: LAYER, size: (await stat(layer)).size }));
-    addDockerfile(tar, [`FROM ${id}`, `ADD ${LAYER} /`, ...variables.map((line) => `ENV ${line}`), ''].join('\n'));
+  const context = tarOf(async (add) => {
+    await add({ name: LAYER, size: (await stat(layer)).size }, fileChunks(layer));
+    await addDockerfile(
+      add,
+      [`FROM ${id}`, `ADD ${LAYER} /`, ...variables.map((line) => `ENV ${line}`), ''].join('\n'),
+    );
   });
   return engineBuild(engine.socket, context, {}, signal, () => {});
 }

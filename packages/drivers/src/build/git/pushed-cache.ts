@@ -1,6 +1,7 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { PUSHED_ORIGIN } from '@idunn/release';
 import { namesIn, placePrivate, readIfThere, unlinkIfThere } from '../../system/files.ts';
@@ -52,7 +53,7 @@ export class PushedCache {
   /** Indexes the pack as the reader. Git names each object by the digest of its bytes. */
   add(pack: string): Promise<GitAnswer> {
     const { git, directory, signal } = this.repository;
-    const input = createReadStream(join(this.#store.directory, pack));
+    const input = fileChunks(join(this.#store.directory, pack));
     return git.run({ directory, words: ['index-pack', '--stdin', '--fix-thin'], input, signal }, 1_024);
   }
 

@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { open, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { type Digest, digestBytes } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import type { BlobTransfer } from '@idunn/release';
 import { isPassing, type RegistryConnection, type RegistryRequest } from './connection.ts';
 import { apiHost } from './credentials.ts';
@@ -109,7 +110,7 @@ export async function upload(connection: RegistryConnection, { blob, file, at }:
       'content-length': end - start,
       ...(method === 'PATCH' && { 'content-range': `${start}-${end - 1}` }),
     },
-    ...(end > start && { body: () => createReadStream(file, { start, end: end - 1 }) }),
+    ...(end > start && { body: () => fileChunks(file, { start, end: end - 1 }) }),
   });
 
   const noted = await readFile(note, 'utf8').catch(() => '');

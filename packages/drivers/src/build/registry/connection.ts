@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
-import { pipeline, type Readable } from 'node:stream';
+import { pipeline } from 'node:stream';
 import { getCACertificates } from 'node:tls';
 import { isErrno, messageOf } from '@idunn/kernel';
 import { jsonOf, PACKAGE_LIMITS, type RegistrySettings } from '@idunn/release';
@@ -23,7 +23,7 @@ export interface RegistryRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT' | 'DELETE';
   readonly headers?: Readonly<Record<string, string | number>>;
   /** Creates a new stream for each attempt. */
-  readonly body?: () => Readable;
+  readonly body?: () => AsyncIterable<Uint8Array>;
 }
 
 export interface RegistryAccess {

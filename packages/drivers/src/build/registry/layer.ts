@@ -1,13 +1,14 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type { Digest } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import type { OciDescriptor } from '@idunn/release';
-import { tarOf } from '../dockerfile/context.ts';
+import { tarOf } from '@idunn/release/tar';
 
 export const OCI_LAYER = 'application/vnd.oci.image.layer.v1.tar';
 /** The first bytes of a layer that is compressed already, as Docker's containerd store saves it. */
@@ -26,24 +27,21 @@ export interface LayerFile {
 
 /** The same files give the same bytes. Root owns them, and every user may read them. */
 export const layerOf = (files: readonly LayerFile[]): Readable =>
-  tarOf(async (tar) => {
+  tarOf(async (add) => {
     const made = new Set(['/']);
     const mtime = new Date(0);
-    const addDirectory = (path: string): void => {
+    const addDirectory = async (path: string): Promise<void> => {
       if (made.has(path)) return;
       made.add(path);
-      addDirectory(posix.dirname(path));
-      tar.entry({ name: path.slice(1), type: 'directory', mode: 0o755, mtime });
+      await addDirectory(posix.dirname(path));
+      await add({ name: path.slice(1), type: 'directory', mode: 0o755, mtime });
     };
     for (const { path, from, executable, link } of files) {
       const header = { name: path.slice(1), mode: executable ? 0o755 : 0o644, mtime };
-      addDirectory(posix.dirname(path));
-      if (link !== undefined) tar.entry({ ...header, type: 'symlink', linkname: link });
-      else if (from === undefined) addDirectory(path);
-      else {
-        const { size } = await stat(from);
-        await pipeline(createReadStream(from), tar.entry({ ...header, size }));
-      }
+      await addDirectory(posix.dirname(path));
+      if (link !== undefined) await add({ ...header, type: 'symlink', linkname: link });
+      else if (from === undefined) await addDirectory(path);
+      else await add({ ...header, size: (await stat(from)).size }, fileChunks(from));
     }
   });
 

@@ -67,7 +67,7 @@ class Lines {
 }
 
 /** Collects both streams of a step. Writes the log file up to the limit, and always keeps the last lines. */
-export class StepOutput {
+export class StepOutput implements AsyncDisposable {
   readonly #file: FileHandle;
   readonly #last: LastLines;
   readonly #limitBytes: number;
@@ -101,5 +101,9 @@ export class StepOutput {
   async close(): Promise<readonly string[]> {
     await this.#file.close();
     return this.#last.end();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#file.close();
   }
 }

@@ -49,13 +49,10 @@ export async function runStep<Grant extends RunnerGrant>(
   const redactor = redactorOf(values.value);
   if (signal.aborted) return refused(refusal('work-aborted', `Step ${step.id} was withdrawn.`));
   const log = join(paths.logs, `${step.id}.log`);
-  const output = await StepOutput.open(log, step.outputLimitBytes, line);
+  await using output = await StepOutput.open(log, step.outputLimitBytes, line);
   const startedMs = clock.monotonicMs();
   const started = await confinement.start({ request, grant: granted, paths, program, ...inside, signal, line });
-  if (!started.ok) {
-    await output.close();
-    return started;
-  }
+  if (!started.ok) return started;
   const { child, exit } = started.value;
   let verdict: KillReason | null = null;
   const end = (why: KillReason): void => {

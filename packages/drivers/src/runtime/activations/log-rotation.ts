@@ -109,39 +109,36 @@ export async function scrubLogs(log: string, redactor: Redactor | null): Promise
 }
 
 async function scrub(file: string, redactor: Redactor): Promise<void> {
-  const source = await openIfThere(file);
+  await using source = await openIfThere(file);
   if (source === null) return;
   const draft = `${file}.draft`;
-  const target = await open(draft, 'w', 0o600);
+  await using target = await open(draft, 'w', 0o600);
   const spans = notedSpans(file);
   /** A secret and its replacement differ in length, so the span offsets move. */
   const moved: LogSpan[] = [];
   let changed = false;
-  try {
-    let held = '';
-    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    for (let position = 0, written = 0; ; ) {
-      const { bytesRead } = await source.read(chunk, 0, chunk.length);
-      const text = held + chunk.toString('latin1', 0, bytesRead);
-      const clean = redactor.redact(text);
-      changed ||= clean !== text;
-      const ending = spans.slice(moved.length).filter(({ end }) => end <= position + bytesRead);
-      for (const span of ending) {
-        const before = text.slice(0, held.length + span.end - position);
-        moved.push({ ...span, end: written + (clean === text ? before : redactor.redact(before)).length });
-      }
-      // Hold back enough bytes for a secret that continues in the next chunk.
-      const ready = bytesRead === 0 ? clean.length : Math.max(0, clean.length - redactor.longest);
-      await target.write(Buffer.from(clean.slice(0, ready), 'latin1'));
-      held = clean.slice(ready);
-      position += bytesRead;
-      written += ready;
-      if (bytesRead === 0) break;
+  let held = '';
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  for (let position = 0, written = 0; ; ) {
+    const { bytesRead } = await source.read(chunk, 0, chunk.length);
+    const text = held + chunk.toString('latin1', 0, bytesRead);
+    const clean = redactor.redact(text);
+    changed ||= clean !== text;
+    const ending = spans.slice(moved.length).filter(({ end }) => end <= position + bytesRead);
+    for (const span of ending) {
+      const before = text.slice(0, held.length + span.end - position);
+      moved.push({ ...span, end: written + (clean === text ? before : redactor.redact(before)).length });
     }
-  } finally {
-    await source.close();
-    await target.close();
+    // Hold back enough bytes for a secret that continues in the next chunk.
+    const ready = bytesRead === 0 ? clean.length : Math.max(0, clean.length - redactor.longest);
+    await target.write(Buffer.from(clean.slice(0, ready), 'latin1'));
+    held = clean.slice(ready);
+    position += bytesRead;
+    written += ready;
+    if (bytesRead === 0) break;
   }
+  // Windows does not replace an open file.
+  await Promise.all([source.close(), target.close()]);
   if (!changed) return unlinkIfThere(draft);
   if (moved.length > 0) writeSpans(file, moved);
   await renameOver(draft, file);

@@ -1,13 +1,11 @@
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { createHash, type Hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { PassThrough, Readable } from 'node:stream';
+import { pipeline, type Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import type { Digest } from '@idunn/kernel';
-import { type Extract, extract, pack } from 'tar-stream';
+import { fileChunks } from '@idunn/kernel/helper';
+import { type TarEntry, tarEntries, tarOf } from '@idunn/release/tar';
 import { z } from 'zod';
 import { imageConfigSchema } from './model.ts';
 
@@ -38,11 +36,10 @@ export interface ImageArchive extends z.infer<typeof configSchema> {
 export async function readImageArchive(file: string): Promise<ImageArchive> {
   const hash = createHash('sha256');
   const documents = new Map<string, string>();
-  for await (const entry of entriesOf(file, (bytes) => hash.update(bytes))) {
+  for await (const entry of entriesOf(file, hash)) {
     const isKept = (entry.header.size ?? 0) <= DOCUMENT_LIMIT_BYTES && documents.size < DOCUMENT_LIMIT;
     const text = isKept ? (await buffer(entry)).toString() : '';
     if (/^\s*[[{]/.test(text)) documents.set(nameOf(entry.header.name), text);
-    entry.resume();
   }
   const read = <T>(name: string, schema: z.ZodType<T>): T => {
     const parsed = schema.safeParse(JSON.parse(documents.get(nameOf(name)) ?? 'null'));
@@ -56,18 +53,12 @@ export async function readImageArchive(file: string): Promise<ImageArchive> {
 
 /** Streams the archive with `name` as its only tag. Its own tags could overwrite other images in the engine (I11). */
 export function renamed({ file, manifest }: ImageArchive, name: string): Readable {
-  const tar = pack();
-  const copy = async (): Promise<void> => {
+  return tarOf(async (add) => {
     for await (const entry of entriesOf(file)) {
-      if (NAMING.has(nameOf(entry.header.name))) entry.resume();
-      else if (entry.header.type === 'file') await pipeline(entry, tar.entry(entry.header));
-      else tar.entry(entry.resume().header, '');
+      if (!NAMING.has(nameOf(entry.header.name))) await add(entry.header, entry.header.type === 'file' ? entry : '');
     }
-    tar.entry({ name: MANIFEST }, JSON.stringify([{ ...manifest, RepoTags: [name] }]));
-    tar.finalize();
-  };
-  copy().catch((error: Error) => tar.destroy(error));
-  return Readable.from(tar, { objectMode: false });
+    await add({ name: MANIFEST }, JSON.stringify([{ ...manifest, RepoTags: [name] }]));
+  });
 }
 
 /** The layers in the archive's own order, each with its diff id. A link only repeats another layer. */
@@ -76,22 +67,20 @@ export async function* layersOf({ file, manifest, rootfs }: ImageArchive): Async
   for await (const entry of entriesOf(file)) {
     const id = rootfs.diff_ids[names.indexOf(nameOf(entry.header.name))];
     if (id !== undefined && entry.header.type === 'file') yield [id, entry];
-    entry.resume();
   }
 }
 
-type TarEntry = Extract extends AsyncIterable<infer Entry> ? Entry : never;
-
 const nameOf = (path: string): string => posix.resolve('/', path).slice(1);
 
-async function* entriesOf(file: string, see?: (bytes: Buffer | string) => void): AsyncGenerator<TarEntry> {
-  await using handle = await open(file);
-  const isGzip = (await handle.read(Buffer.alloc(2), 0, 2, 0)).buffer.readUInt16BE() === 0x1f8b;
-  const source = createReadStream(file, { highWaterMark: DOCUMENT_LIMIT_BYTES });
-  const tar = extract();
-  const reading = pipeline(source, isGzip ? createGunzip() : new PassThrough(), tar);
-  if (see !== undefined) source.on('data', see);
-  // The caller's loop receives the same error.
-  reading.catch(() => {});
-  yield* tar;
+/** `hash` takes the bytes of the file as they are read. */
+async function* entriesOf(file: string, hash?: Hash): AsyncGenerator<TarEntry> {
+  async function* bytes(): AsyncGenerator<Buffer> {
+    for await (const chunk of fileChunks(file, { highWaterMark: DOCUMENT_LIMIT_BYTES })) {
+      hash?.update(chunk);
+      yield chunk;
+    }
+  }
+  const isGzip = (await buffer(fileChunks(file, { end: 1 }))).toString('hex') === '1f8b';
+  // The callback ignores an error, because the caller's loop receives it.
+  yield* tarEntries(isGzip ? pipeline(bytes(), createGunzip(), () => {}) : bytes());
 }

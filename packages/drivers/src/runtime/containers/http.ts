@@ -1,5 +1,5 @@
 import { type IncomingMessage, request } from 'node:http';
-import { Readable } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 /**
@@ -76,7 +76,7 @@ function send(socketPath: string, { method, path, query, headers, body, signal }
     });
     asking.on('response', resolve).on('error', reject);
     asking.on('timeout', () => asking.destroy(new Error(`no answer in ${SILENCE_MS} ms`)));
-    if (body instanceof Readable) body.on('error', (error) => asking.destroy(error)).pipe(asking);
+    if (body instanceof Readable) pipeline(body.on('error', reject), asking, () => {});
     else asking.end(body === undefined ? undefined : JSON.stringify(body));
   });
 }

@@ -1,8 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { basename } from 'node:path';
-import { Readable } from 'node:stream';
 import type { Outcome } from '@idunn/kernel';
-import { pack } from 'tar-stream';
+import { tarOf } from '@idunn/release/tar';
 import type { ContainerGrants } from './confined.ts';
 import type { ContainerEngine } from './engine.ts';
 import type { ContainerImage } from './model.ts';
@@ -17,12 +16,7 @@ export interface OwnNode {
 
 /** An image without files, for a container that runs only `ownNode`. */
 export const emptyImage = (engine: ContainerEngine): Promise<Outcome<ContainerImage>> =>
-  engine.ensureImported('localhost/idunn-empty:1', () => {
-    const tar = pack();
-    tar.entry({ name: 'tmp', type: 'directory' });
-    tar.finalize();
-    return Readable.from(tar, { objectMode: false });
-  });
+  engine.ensureImported('localhost/idunn-empty:1', () => tarOf((add) => add({ name: 'tmp', type: 'directory' })));
 
 /** This Node with its loader and libraries, so that it runs in any image: also in an empty one, or one with musl. */
 export function ownNode(): OwnNode {

@@ -1,9 +1,10 @@
-import { constants, createReadStream, readFileSync, readlinkSync } from 'node:fs';
+import { constants, readFileSync, readlinkSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { fileChunks } from '@idunn/kernel/helper';
 import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
-import { type Pack, pack } from 'tar-stream';
+import { type AddEntry, tarOf } from '@idunn/release/tar';
 import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
 import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
@@ -34,27 +35,22 @@ export async function writeArchive(copy: string, to: string, facts: Facts): Prom
   for (const { entry, details, file } of sourcesIn(copy)) {
     content.begin(entry);
     if (file === null) continue;
-    const chunks =
-      entry.size <= PIECE_BYTES ? [readFileSync(file)] : createReadStream(file, { highWaterMark: PIECE_BYTES });
+    const chunks = entry.size <= PIECE_BYTES ? [readFileSync(file)] : fileChunks(file, { highWaterMark: PIECE_BYTES });
     for await (const chunk of chunks) {
-      content.take(chunk as Buffer);
-      if (details.isSparse) holeBytes += holesIn(chunk as Buffer);
+      content.take(chunk);
+      if (details.isSparse) holeBytes += holesIn(chunk);
     }
   }
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
-  const tar = pack();
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
-  const feeding = feed(tar, copy, manifest).catch((error: Error) => tar.destroy(error));
-  await pipeline(inPieces(tar as AsyncIterable<Uint8Array>), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) =>
-    archive.writeFile(chunks),
-  );
-  await feeding;
+  const tar = tarOf((add) => feed(add, copy, manifest));
+  await pipeline(inPieces(tar), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) => archive.writeFile(chunks));
   await archive.sync();
 }
 
-async function feed(tar: Pack, copy: string, manifest: Facts): Promise<void> {
+async function feed(add: AddEntry, copy: string, manifest: Facts): Promise<void> {
   const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
-  tar.entry(about, `${JSON.stringify(manifest, null, 2)}\n`);
+  await add(about, `${JSON.stringify(manifest, null, 2)}\n`);
   for (const { entry, details, file } of sourcesIn(copy)) {
     const { path, linkname, ...rest } = entry;
     const header = {
@@ -63,14 +59,13 @@ async function feed(tar: Pack, copy: string, manifest: Facts): Promise<void> {
       ...headerOf(details),
       ...(linkname === null ? {} : { linkname }),
     };
-    await new Promise<void>((resolve, reject) => {
-      const done = (error?: Error | null): void => (error ? reject(error) : resolve());
-      if (file === null) tar.entry(header, done);
-      else if (entry.size <= PIECE_BYTES) tar.entry(header, readFileSync(file), done);
-      else createReadStream(file, { highWaterMark: PIECE_BYTES }).on('error', reject).pipe(tar.entry(header, done));
-    });
+    if (file === null) await add(header);
+    else
+      await add(
+        header,
+        entry.size <= PIECE_BYTES ? readFileSync(file) : fileChunks(file, { highWaterMark: PIECE_BYTES }),
+      );
   }
-  tar.finalize();
 }
 
 /** The tar library writes a time as whole seconds in 31 bits. Any other goes into an extended header. */

@@ -1,9 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import type { DumpBytes } from '../server/packings.ts';
 import type { ServerPlaces } from '../server/temporary.ts';
 import type { LoadedDump } from '../store/server-port.ts';
@@ -81,7 +81,7 @@ export async function emptyCopy(
     const words = ['--compact', '--no-create-info', '--skip-lock-tables', '--skip-triggers', 'mysql', ...ZONE_TABLES];
     await runDump(source, live.dump, { file, words, signal });
     await withSession({ ...admin, database: 'mysql' }, async (own) => {
-      for await (const { text } of statementsOf(createReadStream(file))) await own.query(text);
+      for await (const { text } of statementsOf(fileChunks(file))) await own.query(text);
     });
   }
   if (live) await session.query('SET GLOBAL time_zone = ?', [live.zone]).catch(() => {});
@@ -112,7 +112,7 @@ export async function withLoadedDump<T>(
   const copy = await emptyCopy(source, likeness, { places, undo, signal }).then(ok, (why) => copyFailed(why, signal));
   if (!copy.ok) return copy;
   const { db, fill } = copy.value;
-  const access = await fill(file === null ? [] : [createReadStream(file)]).then(ok, (error: unknown) => {
+  const access = await fill(file === null ? [] : [fileChunks(file)]).then(ok, (error: unknown) => {
     const code = hasErrno(error, ...NO_ROOM) ? 'backup-no-space' : 'backup-damaged';
     return refused(refusal(code, `Its database does not load: ${messageOf(error)}.`));
   });

@@ -1,6 +1,6 @@
-import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { runProgram } from '@idunn/kernel/postgres';
 import { dumpNameOf, noDatabase } from '../backups/stores.ts';
 import { whyNoRoomForDump } from '../server/room.ts';
@@ -59,7 +59,7 @@ export async function dumpDatabase(
   const moment = tables.every(({ engine }) => engine === 'InnoDB') ? '--single-transaction' : '--lock-tables';
   await runDump(db, program.value, { file, words: [moment, ...WHOLE, db.name], signal });
   const rows: Record<string, number> = Object.fromEntries(tables.map(({ name }) => [`${db.storeId}/${name}`, 0]));
-  for await (const { text, groups } of statementsOf(createReadStream(file, { signal }))) {
+  for await (const { text, groups } of statementsOf(fileChunks(file, { signal }))) {
     const [, table, columns] = INSERT.exec(text) ?? [];
     const key = `${db.storeId}/${Buffer.from(table?.replaceAll('``', '`') ?? '', 'latin1').toString()}`;
     if (Object.hasOwn(rows, key)) rows[key] = (rows[key] ?? 0) + groups - (columns ? 1 : 0);

@@ -1,6 +1,6 @@
-import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
+import { fileChunks } from '@idunn/kernel/helper';
 import { compareCatalogs } from '../server/compare.ts';
 import { bytesOf, type Selection } from '../server/selection.ts';
 import { leftOutOf } from '../server/stages.ts';
@@ -38,7 +38,7 @@ export async function withTrialCopy<T>(
     ...(exists ? [[...leftOut.map((table) => `--ignore-table=${name}.${table}`), ...WHOLE, name]] : []),
   ].map((words, at) => ({ file: join(scratch, `${at}`), words: ['--single-transaction', ...words], signal }));
   for (const dump of dumps) await runDump(source, live.dump, dump);
-  const access = await fill(dumps.map(({ file }) => read(file)));
+  const access = await fill(dumps.map(({ file }) => fileChunks(file)));
   const copyMs = Math.round(clock.monotonicMs() - beganMs);
   const [before, filled] = [await readMysqlCatalog(db), await tablesWithRows(db)];
   async function endSessions(): Promise<void> {
@@ -84,11 +84,6 @@ export async function withTrialCopy<T>(
       };
     },
   });
-}
-
-/** Opens the file only once it is read, so that none stays open after a failure. */
-async function* read(file: string): AsyncGenerator<Buffer> {
-  yield* createReadStream(file);
 }
 
 /** Differs after any change of a row or of the schema. */

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
-import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { fileChunks } from '@idunn/kernel/helper';
 
 export type DumpBytes = AsyncIterable<Buffer>;
 
@@ -23,7 +23,7 @@ const PACKINGS: readonly (readonly [string, (bytes: DumpBytes) => DumpBytes])[] 
 export async function* layersOf(
   file: string,
 ): AsyncGenerator<{ readonly head: string; readonly open: () => DumpBytes }> {
-  let open = (): DumpBytes => createReadStream(file);
+  let open = (): DumpBytes => fileChunks(file);
   for (let layers = 0; layers <= LAYER_LIMIT; layers++) {
     let head = '';
     for await (const chunk of open()) {

@@ -39,8 +39,9 @@ export async function* readAccessLog(
   const records = (lines: readonly string[]): AccessRecord[] =>
     lines.map(parseAccessLine).filter((one) => one !== null);
   let live = await opened(current);
-  const before = await opened(earlier);
+  let before: Reading | null = null;
   try {
+    before = await opened(earlier);
     // Between the two opens, the current file may have become the earlier one.
     const isOne = live !== null && (await before?.file.stat())?.ino === (await live.file.stat()).ino;
     const readings = [isOne ? null : before, live].filter((one) => one !== null);
