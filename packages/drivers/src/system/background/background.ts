@@ -7,8 +7,8 @@ import { describeShortage, diskGauges, type Gauge, MORE_MEMORY } from './room.ts
 import { WorkWatch } from './watch.ts';
 
 /**
- * At `nice` 10, work has a tenth of a service's weight. A rehearsal has a third, because it predicts the pause. Work that
- * starves gets more from its `CpuFloor`.
+ * At `nice` 10, work has a tenth of a service's weight. A rehearsal has a third, because it predicts the pause.
+ * Work that starves gets more from its `CpuFloor`.
  */
 const KINDS = {
   build: {

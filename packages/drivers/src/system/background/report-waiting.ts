@@ -15,7 +15,8 @@ export function reportWaiting(name: string, progress: ReleaseProgress): (totalMs
     reportedMs += waitedMs;
     if (totalMs < nextTextMs) return progress({ step: 'busy', text: '', waitedMs });
     nextTextMs = 2 * totalMs;
-    const text = `${name} waits for ${cause}. Its time limits are extended, so far by ${Math.round(totalMs / 1_000)} s.`;
+    const seconds = Math.round(totalMs / 1_000);
+    const text = `${name} waits for ${cause}. Its time limits are extended, so far by ${seconds} s.`;
     progress({ step: 'busy', text, waitedMs });
   };
 }

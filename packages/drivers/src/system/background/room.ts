@@ -101,12 +101,13 @@ export function describeShortage(shortage: GaugeReading, freeNow: number) {
     disk: `space on the disk of ${directory}`,
     inodes: `inodes on the disk of ${directory}`,
   };
-  const figures = `${amount(free)} left, of ${amount(freeAtStart)} at its start; Idunn keeps ${amount(reserveOf(shortage))} free`;
+  const reserve = amount(reserveOf(shortage));
+  const figures = `${amount(free)} left, of ${amount(freeAtStart)} at its start; Idunn keeps ${reserve} free`;
   const cause = `it was running out of ${what[resource]} (${figures})`;
   if (resource === 'memory') return { cause, remedy: MORE_MEMORY };
   const hasGained = Number.isFinite(freeNow) && freeNow > freeAtStart + RESOURCES[resource].reserve;
   const remedy = hasGained
-    ? `Idunn has deleted its caches, and ${amount(freeNow)} are free now. Try again, and if that fails, enlarge the disk.`
+    ? `Idunn has deleted its caches, and ${amount(freeNow)} are free now. Try again. If that fails, enlarge the disk.`
     : `It needs more than the ${amount(freeAtStart)} that were free. Delete files on that disk, or enlarge it.`;
   return { cause, remedy };
 }
