@@ -11,7 +11,7 @@ import { needsGroups } from './lib/groups.ts';
 import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 
-const TOKEN = 'a8Fk2Lq9Zx7Vb3Nm1Qw';
+const TOKEN = 'a8Kx2';
 const server = (outside: string): string => `import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
@@ -88,6 +88,10 @@ test('real requests on a copy stop a migration that breaks a page', { skip: need
     lastLines: ['/reset/*** no such column: name'],
     requests: { tried: 3, failed: 1 },
   });
+  const log = await readFile(join(fleet.work, 'logs/daemon.log'), 'utf8');
+  for (const text of [out, log, await output('history', 'shop', '--json')]) {
+    assert.deepEqual([text.includes('/reset/***'), text.includes(TOKEN)], [true, false]);
+  }
   assert.deepEqual([mails, existsSync(join(outside, 'written'))], [0, false]);
 
   const binding = join(fleet.directory, 'bindings/shop.toml');

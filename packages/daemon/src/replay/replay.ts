@@ -9,6 +9,7 @@ import type {
 import { type Clock, ok, type Refusal } from '@idunn/kernel';
 import { type Binding, type Plan, replayStartMs } from '@idunn/release';
 import type { RouteParts } from '../api/deps.ts';
+import { outputMask } from './mask.ts';
 import { chooseSample, countVisits, type SampledRequest, type VisitedPages } from './sample.ts';
 import { isSuspect, judgeReplay, notTried } from './verdict.ts';
 
@@ -76,7 +77,7 @@ export async function replay(
   const text = `${rehearsed ? 'asked' : 'asking'} the new version for ${sample.length} of the pages that visitors got`;
   progress({ step: 'replay', text });
   const answered = rehearsed === undefined ? await ask(candidate, sample, 'failing') : ok(rehearsed.pages);
-  if (!answered.ok) return ok(notTried(clauseOf(answered.refusal)));
+  if (!answered.ok) return ok(notTried(clauseOf(answered.refusal, sample)));
   const results = sample.flatMap((visit, at) => (answered.value[at] ? [{ visit, candidate: answered.value[at] }] : []));
   const suspects = results.filter((one) => isSuspect(one.candidate)).map(({ visit }) => visit);
   const stakes = { target: candidate.plan.target, stops: settings.replay === 'stop' };
@@ -84,7 +85,7 @@ export async function replay(
   progress({ step: 'replay', text: `asking the live version for the ${suspects.length} that failed` });
   // Its copy is not migrated: a migration that breaks a page would break it for both versions.
   const compared = await ask(live, suspects, 'working');
-  if (!compared.ok) return judgeReplay(results, { ...stakes, whyNoLive: clauseOf(compared.refusal) });
+  if (!compared.ok) return judgeReplay(results, { ...stakes, whyNoLive: clauseOf(compared.refusal, sample) });
   return judgeReplay(
     results.map((one) => ({ ...one, live: compared.value[suspects.indexOf(one.visit)] })),
     stakes,
@@ -118,5 +119,8 @@ export function requestOf(
   return { method, path: path.slice(prefix?.length) || '/', headers, timeoutMs };
 }
 
-/** The notes of a phase are one line, and a semicolon separates them. */
-const clauseOf = ({ reason }: Refusal): string => reason.replace(/(?:;|\.?\n|\.$)[^]*/, '').slice(0, 300);
+/** The notes of a phase are one line, and a semicolon separates them. A reason may quote the app's output. */
+function clauseOf({ reason }: Refusal, sent: readonly SampledRequest[] = []): string {
+  const mask = outputMask(sent.map(({ path }) => path));
+  return mask(reason.replace(/(?:;|\.?\n|\.$)[^]*/, '')).slice(0, 300);
+}

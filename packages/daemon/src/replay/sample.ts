@@ -1,4 +1,3 @@
-import { unescape } from 'node:querystring';
 import { REPLAY_LIMIT } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
 
@@ -63,13 +62,6 @@ const matches = (pattern: string, path: string): boolean =>
 /** The segments of a path, with `*` for an id or a token. */
 export const shapeOfPath = (path: string): readonly string[] => path.split('/', SAMPLE_LIMITS.segments).map(shapeOf);
 
-/** The pattern of `skip_paths` that covers this path and those that differ only from its first id on. */
-export function patternFor(path: string): string {
-  const segments = path.split('/');
-  const id = segments.findIndex((segment) => ID.test(segment) || looksLikeToken(segment));
-  return id === -1 ? path : [...segments.slice(0, id), '*'].join('/');
-}
-
 const shapeOf = (segment: string): string =>
   ASSET.exec(segment)?.[0] ?? (ID.test(segment) || looksLikeToken(segment) ? '*' : segment);
 
@@ -95,11 +87,4 @@ function looksLikeToken(whole: string): boolean {
   if (/@.+\.|%40|^[\da-f-]{32,}$/i.test(segment)) return true;
   const isWord = (part: string): boolean => /^(?:[A-Z]?[a-z]{1,19}\d{0,2}|[A-Z]{1,5}|\d{1,11}|)$/.test(part);
   return segment.length >= 12 && !segment.split(/[-_.]|%[\dA-F]{2}/).every(isWord);
-}
-
-/** Hides the tokens of these paths in a text. */
-export function maskTokens(text: string, paths: readonly string[]): string {
-  const tokens = paths.flatMap((path) => path.split('/').filter(looksLikeToken));
-  const spellings = tokens.flatMap((token) => [token, unescape(token)]);
-  return spellings.reduce((masked, token) => masked.replaceAll(token, '***'), text);
 }

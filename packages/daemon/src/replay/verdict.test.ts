@@ -46,3 +46,14 @@ test('a redirect to a login is no tried page', () => {
   for (const page of [to('/anmelden'), { ...GOOD, status: 401 }])
     assert.match(verdict(page), /^real requests not tried/);
 });
+
+test('no verdict has a token, and each says where to find the whole path', () => {
+  const page = { visit: { ...VISIT, path: '/reset/a8Kx2' }, candidate: { ...BAD, output: ['no row for a8Kx2'] } };
+  for (const stops of [true, false]) {
+    const pages = [page, ...Array.from({ length: 6 }, () => ({ ...page, live: STEADY }))];
+    const text = JSON.stringify(judgeReplay(pages, { target: 'shop', stops }));
+    assert.doesNotMatch(text, /a8Kx2/);
+    assert.match(text, /GET \/reset\/\*{3} answered 500.*no row for \*{3}/);
+    assert.match(text, /request of 1970-01-01T00:00:00.000Z in idunn logs shop --access/);
+  }
+});

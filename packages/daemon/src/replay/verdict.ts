@@ -1,6 +1,7 @@
 import type { ReplayedPage, ReplaySummary } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isRedirect, maskTokens, patternFor, type SampledRequest } from './sample.ts';
+import { maskPath, outputMask, patternFor } from './mask.ts';
+import { isRedirect, type SampledRequest } from './sample.ts';
 
 /** One request, with the new version's response and, if it was asked, the old one's. */
 export interface PageComparison {
@@ -51,11 +52,9 @@ export function judgeReplay(
 ): Outcome<ReplaySummary> {
   const found = Object.groupBy(comparisons, findingOf);
   const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = found;
-  const paths = comparisons.map(({ visit }) => visit.path);
-  const mask = (text: string): string => maskTokens(text, paths);
   const named = (pages: readonly PageComparison[]): string => {
     const more = pages.length > NAMED_PAGES ? [`and ${pages.length - NAMED_PAGES} more`] : [];
-    return mask([...pages.slice(0, NAMED_PAGES).map(describe), ...more].join(', '));
+    return [...pages.slice(0, NAMED_PAGES).map(describe), ...more].join(', ');
   };
   const doubt = (pages: readonly PageComparison[], because: string): string[] =>
     pages.length === 0 ? [] : [`On the copy, ${named(pages)}. ${because}`];
@@ -68,18 +67,19 @@ export function judgeReplay(
   if (first !== undefined) {
     const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
     const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
-    const lastLines = shown.candidate.output.map(mask);
-    const page = mask(shown.visit.path);
+    const lastLines = shown.candidate.output.map(outputMask(comparisons.map(({ visit }) => visit.path)));
+    const page = maskPath(shown.visit.path);
+    const hint = whereToFind(shown.visit, target);
     const skipped = [...new Set(broken.map(({ visit }) => patternFor(visit.path)))].slice(0, NAMED_PAGES);
     const patterns = skipped.map((one) => JSON.stringify(one)).join(', ');
     const remedy =
       `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +
-      `under [rehearsal] in the binding of ${target}.`;
-    const pages = broken.map((one) => mask(describe(one)));
+      `under [rehearsal] in the binding of ${target}.${hint}`;
+    const pages = broken.map(describe);
     const detail = { page, status: shown.candidate.status, ...(pages.length > NAMED_PAGES && { pages }), lastLines };
     const requests = { tried: count, failed: broken.length };
     if (stops) return refused(refusal('rehearsal-failed', reason, { remedy, detail: { ...detail, requests } }));
-    const advice = 'To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.';
+    const advice = `To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.${hint}`;
     warnings.unshift([reason, ...lastLines.map((line) => `  | ${line.slice(0, 400)}`), advice].join('\n'));
   }
   const counted = (pages: readonly PageComparison[], what: string): string[] =>
@@ -96,7 +96,13 @@ export function judgeReplay(
   return ok({ note: others === '' ? note : `${note} (not tried: ${others})`, warnings, tried: count });
 }
 
+/** The access log has what the mask hides, for those who may read logs. */
+const whereToFind = ({ path, atMs }: SampledRequest, target: string): string =>
+  maskPath(path) === path
+    ? ''
+    : ` For the whole path, see the request of ${new Date(atMs).toISOString()} in idunn logs ${target} --access.`;
+
 function describe({ visit: { method, path }, candidate: { fault, status } }: PageComparison): string {
   const how = { error: `answered ${status}`, hang: 'hung', drop: 'dropped the connection' };
-  return `${method} ${path} ${how[fault ?? 'error']}`;
+  return `${method} ${maskPath(path)} ${how[fault ?? 'error']}`;
 }

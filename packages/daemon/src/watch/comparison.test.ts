@@ -79,3 +79,10 @@ test('pages that fail at random seldom look like a rise, at any moment of a watc
   // The watch asks for two rises in a row.
   assert.ok(rises <= 6, `${rises} of 300`);
 });
+
+test('a report shows no short token', () => {
+  for (const [path, page] of Object.entries({ '/s/x7f3': '/s/***', '/a8Kx2/edit': '/***/edit' })) {
+    const { says } = judged([visits(20, path, 200)], [visits(7, path, 500)]);
+    assert.equal(says, `7 of 7 requests for GET ${page} failed, and 0 of 20 before the deployment`);
+  }
+});

@@ -1,5 +1,6 @@
 import { hasRisen } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
+import { maskPath } from '../replay/mask.ts';
 import { shapeOfPath } from '../replay/sample.ts';
 
 export type LoggedRequest = Extract<AccessRecord, { readonly path: string }>;
@@ -114,6 +115,6 @@ const isBad = ({ status, durationMs }: LoggedRequest): boolean =>
 const isJudged = (request: LoggedRequest): boolean => request.status < 400 || isBad(request);
 
 function sentence(group: string, now: Count, before: Count): string {
-  const requests = group === SERVICE ? 'requests' : `requests for ${group.slice(0, 200)}`;
+  const requests = group === SERVICE ? 'requests' : `requests for ${group.replace(/(?<= ).*/, maskPath).slice(0, 200)}`;
   return `${now.bad} of ${now.of} ${requests} failed, and ${before.bad} of ${before.of} before the deployment`;
 }

@@ -1,0 +1,70 @@
+// A visitor's path may hold a token, and messages reach the history, the log and chats. A short token can look like a
+// word, so every segment is hidden unless there is a reason to show it.
+import { unescape } from 'node:querystring';
+import { ROUTE_WORDS, SECTIONS } from './route-words.ts';
+
+const MASK = '***';
+const EXTENSION = /\.(?:html?|php|json|xml|txt|csv|pdf|ics|zip|[cm]?js|css|png|jpe?g|gif|svg|webp|ico|woff2?)$/;
+/** An API's version, or a language. */
+const PREFIX = /^(?:v\d{1,2}|(?:de|en|es|fr|it|ja|nl|pl|pt|ru|sv|zh)(?:-[A-Za-z]{2})?)$/;
+/** Too short to keep anything secret. `…` and `*` are the watch's placeholders. */
+const TRIVIAL = /^(?:\d{0,3}|[a-z…*])$/;
+const ONSET = '(?:[bcfgp][lr]|[dtw]r|kn|[cptw]h|thr|s(?:ch|[cpt]r|[chklmnptw])|qu|[b-df-hj-npr-tvwz])?';
+const CODA = '(?:[cgs]ht?|ck|ff|[cfpsx]t|th|[lnr](?:ch|th|[cdgkt])|l[flmp]|m[bp]|r[mn]|wn|[bcdfgk-nprtwx])?s?';
+/** Lower-case letters that form syllables, as few random ones do. The limit on the length bounds the backtracking. */
+const PRONOUNCEABLE = new RegExp(`^(?=.{1,16}$)(?:${ONSET}[aeiouy]{1,3}(?![aeiouy])${CODA})+$`);
+const QUERY_VALUE = /([?&][\w.%[\]-]{1,64}=)[^\s&"'<>]+/g;
+const ADDRESS = /[\w.+-]{1,64}(?:@|%40)(?:[a-z\d-]{1,63}\.)+[a-z]{2,}/gi;
+/** A shorter piece of a token also occurs in other text by chance. */
+const LEAST_PIECE = 4;
+
+const isKnown = (word: string): boolean => ROUTE_WORDS.has(word.toLowerCase()) || SECTIONS.has(word.toLowerCase());
+const isWord = (word: string): boolean => isKnown(word) || PRONOUNCEABLE.test(word);
+const isSection = (segment: string): boolean => segment === '' || SECTIONS.has(segment) || PREFIX.test(segment);
+
+function isShown(segment: string, at: number, segments: readonly string[]): boolean {
+  const name = segment.replace(EXTENSION, '');
+  const words = name.replace(/^[_.]/, '').split(/[-_]/);
+  if (TRIVIAL.test(name) || PREFIX.test(name) || words.every(isKnown)) return true;
+  // A title may have a number or an abbreviation among its words.
+  const others = words.filter((word) => !isWord(word));
+  const isTitle =
+    others.length * 2 <= words.length && others.every((one) => /^(?:[a-z]{0,4}\d?|20\d\d|\d\d)$/.test(one));
+  return segments.slice(0, at).every(isSection) && (others.length === 0 || (words.length > 3 && isTitle));
+}
+
+/** The path with `***` for each segment that may be a token. */
+export const maskPath = (path: string): string =>
+  path
+    .split('/')
+    .map((segment, at, all) => (isShown(segment, at, all) ? segment : MASK))
+    .join('/');
+
+/** The pattern of `skip_paths` that covers this path and those that differ only from its first id or token on. */
+export const patternFor = (path: string): string => maskPath(path).replace(/\/(?:\*{3}|\d+\b).*/, '/*');
+
+/** Returns a function that hides the tokens of these paths, query values and e-mail addresses in an app's output. */
+export function outputMask(paths: readonly string[]): (line: string) => string {
+  const tokens = paths.flatMap((path) => path.split('/').filter((segment, at, all) => !isShown(segment, at, all)));
+  const spellings = [...new Set(tokens.flatMap(spellingsOf))].toSorted((a, b) => b.length - a.length);
+  return (line) => {
+    const masked = spellings.reduce(hide, line).replace(QUERY_VALUE, `$1${MASK}`).replace(ADDRESS, MASK);
+    // A long line was cut, maybe within a token.
+    const isCutToken = (end: string): boolean => end.length >= LEAST_PIECE && tokens.some((one) => one.startsWith(end));
+    return masked.replace(/(?<=[/="'])[^\s/="']+$/, (end) => (isCutToken(end) ? MASK : end));
+  };
+}
+
+/** An app may print a token decoded, encoded once more, or taken apart. */
+function spellingsOf(token: string): readonly string[] {
+  const decoded = unescape(token);
+  const pieces = decoded.split(/[^\p{L}\d]/u).filter((piece) => piece.length >= LEAST_PIECE && !isWord(piece));
+  const spellings = [token, encodeURIComponent(token), decoded, decoded.replace(EXTENSION, ''), ...pieces];
+  return spellings.filter((one) => /[\p{L}\d]/u.test(one));
+}
+
+function hide(line: string, spelling: string): string {
+  const literal = spelling.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const mayBeInWord = spelling.length < LEAST_PIECE || isWord(spelling);
+  return line.replace(new RegExp(mayBeInWord ? `(?<=^|[^a-z\\d]|%2F)${literal}(?![a-z\\d])` : literal, 'gi'), MASK);
+}
