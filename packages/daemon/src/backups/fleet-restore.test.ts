@@ -9,6 +9,7 @@ import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kern
 import { releaseDirectory } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
+import { makeRoomToStart } from '../full-disk.ts';
 import { DOMAIN_KEY, readDomain } from '../page/domain-record.ts';
 import { readRecord } from '../records.ts';
 import { checkFleet } from '../records-tool/records.ts';
@@ -54,7 +55,9 @@ test('a backup from before the region brings back no unclaimed service, batch or
   await store.close();
   put(join(releaseDirectory(directories.releases, release), 'release.json'), '{}');
   const file = join(home.path, 'fleet.tar.gz');
+  await makeRoomToStart(directories.state);
   must(await backUpFleet(context, { to: file, reason: null }));
+  assert.ok(readFileSync(file).length < 1_048_576, 'the backup leaves out the reserve');
 
   const key = join(directories.state, 'keys', 'region');
   put(key, 'the region’s key');
