@@ -66,7 +66,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'words a message': {
     'cli/deploy/render-plan.ts': 1,
     'client/format.ts': 1,
-    'release/compatibility/changes.ts': 5,
+    'release/compatibility/changes.ts': 6,
     'release/fleet/fleet.ts': 1,
     'release/plan/graph.ts': 1,
   },

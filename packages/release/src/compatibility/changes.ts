@@ -1,4 +1,5 @@
 import type { BindingDocument } from '../binding/parse.ts';
+import { isStaticBinding } from '../binding/static.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { isWasmtime } from '../plan/component.ts';
 import { explicitWaits } from '../plan/waits.ts';
@@ -6,8 +7,9 @@ import { restrictsBothDays } from '../schedule/schedule.ts';
 import { schedulesOf } from './warnings.ts';
 
 /** Oldest first. Those that call themselves 0.1.0 go by their commit, and later ones by their version. */
-const RELEASES = ['a3f8b42', '56900372', '5ad3813b'] as const;
+const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '0.2.0'] as const;
 
+type Binding = BindingDocument['binding'];
 type Changes = (bound: BindingDocument, live: AnyPlan | null) => readonly (string | false)[];
 
 /** What changed after each release, for the services that it concerns. The changelog has the same lists. */
@@ -30,9 +32,8 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
       isRouted &&
         !Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms') &&
         'Requests wait 2 to 10 minutes for a deployment, unless you set route.hold_ms.',
-      route?.driver === 'router' &&
-        route.protocol === 'http' &&
-        route.access_log === undefined &&
+      hasAccessLog(route) &&
+        route?.access_log === undefined &&
         'The router keeps an access log, unless route.access_log = false.',
       state !== undefined && 'If its data is missing, it no longer starts empty.',
       workload.driver === 'systemd' && 'Its output moves from journalctl -u UNIT to journalctl -t SERVICE.',
@@ -43,11 +44,47 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'Its health check command runs within its confinement.',
     ];
   },
-  '5ad3813b': ({ binding }) => [
-    Object.entries(binding.interpreter).some(([name, one]) => isWasmtime(name, one)) &&
-      'wasmtime gets other directories, the network or precompiled files only by allowed_options in the binding.',
+  '5ad3813b': ({ binding }, live) => {
+    const { interpreter, node, runner, source } = binding;
+    return [
+      'Idunn cancels builds, rehearsals and backups that leave less than about 64 MiB of a disk or 96 MiB of memory. ' +
+        'If that happens, free disk space or add swap.',
+      'Builds, rehearsals and backups get a lower CPU priority than services, so they take longer on a busy server. ' +
+        'Waiting for CPU does not count against their time limits.',
+      isReplayed(binding, live) &&
+        'A deployment replays recent GET requests on a copy, which needs memory. rehearsal.replay = "off" ends that.',
+      isBackupTried(binding) &&
+        'Each week Idunn starts it on a copy of a backup, which needs room. state.backup_try_days = 0 ends that.',
+      Object.values(runner).some(({ kind }) => kind === 'dockerfile') &&
+        'Its Dockerfile is built once more without the old layers.',
+      source.package !== undefined && 'A package for another CPU architecture is refused.',
+      live?.prebuilt !== undefined && 'An imported build for another CPU architecture is refused.',
+      live?.launch !== undefined &&
+        live.graph?.dependencies.some(({ provider }) => provider !== null) === true &&
+        'A deployment also waits for the required providers of its providers.',
+      node !== 'local' &&
+        'If its agent.toml has replaces, it does not start while a timer, socket or task could run the old program.',
+      Object.entries(interpreter).some(([name, one]) => isWasmtime(name, one)) &&
+        'wasmtime gets other directories, the network or precompiled files only by allowed_options in the binding.',
+    ];
+  },
+  '0.2.0': ({ binding }, live) => [
+    (binding.state !== undefined || isReplayed(binding, live)) &&
+      'Rehearsals, replays, scrubs and backup trials no longer reach the machine’s Unix sockets and named pipes, ' +
+        '/run or /tmp. If the app needs one to start, rehearsal.network = true allows that in its rehearsal.',
   ],
 };
+
+const hasAccessLog = (route: Binding['route']): boolean =>
+  route?.driver === 'router' && route.protocol === 'http' && route.access_log !== false;
+
+function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | null): boolean {
+  const runsOnCopy = !isStaticBinding({ workload }) && (live?.launch === undefined || live.health.kind !== 'idunn');
+  return hasAccessLog(route) && runsOnCopy && rehearsal.network !== true && rehearsal.replay !== 'off';
+}
+
+const isBackupTried = ({ state }: Binding): boolean =>
+  state?.backup_schedule !== undefined && state.backup_try_days !== 0;
 
 /** How a service behaves differently than under the release `since`. Empty for a later version. */
 export function behaviourChanges(since: string, bound: BindingDocument, live: AnyPlan | null): readonly string[] {

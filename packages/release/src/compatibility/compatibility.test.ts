@@ -39,7 +39,18 @@ test('a change is named only to those who come from before it, and only where it
   for (const cron of ['0 0 * * 1', '0 0 */2 * *', '0 0 1 * 1', '0 0 0 */2 * ?', '0 0 */2 * +1', '@daily']) {
     assert.doesNotMatch(named('56900372', cron), /weekday/, cron);
   }
-  for (const since of ['5ad3813b', '0.2.0']) assert.equal(named(since, '0 0 */2 * 1'), '');
+  assert.doesNotMatch(named('5ad3813b', '0 0 */2 * 1'), /weekday/);
+  assert.equal(named('0.3.0', '0 0 */2 * 1'), '');
+});
+
+test('each default of 0.2.0 that can stop a service is named, unless the service does not have it', () => {
+  const named = (bound = binding(), since = '5ad3813b'): string => behaviourChanges(since, bound, null).join('\n');
+  assert.match(named(), /cancels builds[^]*CPU priority[^]*replays recent[^]*Unix sockets/);
+  assert.doesNotMatch(named(), /Each week|Dockerfile|architecture|providers|agent/);
+  assert.match(named(backedUp('backup_schedule = "@daily"')), /backup_try_days = 0/);
+  assert.doesNotMatch(named(backedUp('backup_schedule = "@daily"\nbackup_try_days = 0')), /Each week/);
+  assert.doesNotMatch(named(binding(`${PLAIN}\n[rehearsal]\nnetwork = true\n`)), /replays recent/);
+  assert.match(named(binding(), '0.2.0'), /^[^\n]*Unix sockets and named pipes[^\n]*$/);
 });
 
 test('the live commit is planned again against the binding and this machine', async () => {
