@@ -135,7 +135,12 @@ async function exchange(fleet: Fleet, release: Release, note: ProofRun['note']):
 /** The first release replaces no router, so it must get on with the new one. Answers whether its daemon ran. */
 async function backAndForward(fleet: Fleet, release: Release): Promise<boolean> {
   // On a busy machine the exchange of the helpers leaves an incident in the history. Only the older two may forget it.
-  await idunn(fleet, 'upgrade', '--back', ...(release === '5ad3813b' ? [] : ['--confirm', fleet.id]));
+  await idunn(
+    fleet,
+    'upgrade',
+    '--back',
+    ...(['a3f8b42', '56900372'].includes(release) ? ['--confirm', fleet.id] : []),
+  );
   const script = (await programsOf(fleet)).daemon?.script;
   fleet.command = releasedCommand(release);
   await forEachTarget(fleet, 'verify');

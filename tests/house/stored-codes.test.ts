@@ -20,6 +20,8 @@ const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'mysql-unfit': 'needs state.mysql',
 };
 
+const ADVICE = 'docs/contributing/testing.md says under "The way back" where a new cause goes.';
+
 test('no record gains by default a code that 5ad3813b cannot read', () => {
   const known = Object.keys(readReleases()['5ad3813b']?.codes ?? assert.fail());
   const sources = [...readRepository().files.values()].filter(
@@ -34,6 +36,14 @@ test('no record gains by default a code that 5ad3813b cannot read', () => {
     ),
     ...FIRST_INCIDENT_CODES.filter((code) => !known.includes(`incident ${code}`)),
   ];
-  const advice = 'docs/contributing/testing.md says under "The way back" where a new cause goes.';
-  assert.deepEqual(new Set(later), new Set(Object.keys(NOT_STORED_BY_DEFAULT)), advice);
+  assert.deepEqual(new Set(later), new Set(Object.keys(NOT_STORED_BY_DEFAULT)), ADVICE);
+});
+
+test('no incident has a code that 53424c07 cannot read', () => {
+  const known = readReleases()['53424c07']?.codes ?? assert.fail();
+  assert.deepEqual(
+    INCIDENT_CODES.filter((code) => !(`incident ${code}` in known)),
+    [],
+    ADVICE,
+  );
 });

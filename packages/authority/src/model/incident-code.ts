@@ -70,7 +70,7 @@ export const FIRST_INCIDENT_CODES = [
   'verdict-missing',
 ] as const satisfies readonly Code[];
 
-/** The codes of the record kind `later-incident`, which `5ad3813b` ignores. */
+/** The codes of the record kind `later-incident`, which `5ad3813b` ignores. `53424c07` refuses any other there. */
 export const LATER_INCIDENT_CODES = [
   'deployment-failed',
   'deployment-rolled-back',
