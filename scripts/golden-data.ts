@@ -63,7 +63,7 @@ write(host, '/srv/src/shop/Procfile', 'web: python3 app.py\nrelease: python3 app
 await host.sh(`version=$(ls /usr/lib/postgresql | tail -1)
   pg_dropcluster --stop $version main || true; pg_createcluster --start --locale C -e UTF8 $version main
   cd /srv/src/shop; git init -q -b main; git add -A; ${COMMIT} -m First
-  idunn init --port 8080; git add -A; ${COMMIT} -m Recipe; idunn postgres setup shop; idunn up shop`);
+  idunn init --port 8080 --postgres; git add -A; ${COMMIT} -m Recipe; idunn postgres setup shop; idunn up shop`);
 await host.sh(`cd /srv/src/shop; curl -fsS -X POST http://127.0.0.1:8080/first
   idunn backup shop --to /root/kept/postgres-backup.tar.gz --reason 'for ever'
   echo '# Second' >> app.py; ${COMMIT} -am Second; idunn up shop

@@ -4,7 +4,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CREDENTIALS, type Host, makeRegionFixture } from '../tests/e2e/lib/region.ts';
 import { until } from '../tests/e2e/lib/until.ts';
-import { COMMIT, keep, keepBucket, write } from './lib/golden.ts';
+import { COMMIT, COPY_DATABASE, keep, keepBucket, write } from './lib/golden.ts';
 
 const NODE = `/usr/local/lib/node_modules/idunn/dist/node_modules/node-linux-${process.arch}/bin/node`;
 
@@ -176,7 +176,6 @@ await post(web1, 'third');
 await copied();
 
 // The stores are copied while `open` and `exec` run, because only then do they have records.
-const COPY = 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).backup(sqlite3.connect(sys.argv[2]))';
 await web1.sh(`systemd-run idunn open --print --for ada --role view; idunn up site --at 02:00
   idunn freeze engage web --reason 'the holidays'
   systemd-run idunn exec web -- /usr/bin/python3 -c 'import signal; signal.pause()'`);
@@ -186,8 +185,8 @@ await until(
 );
 await web1.sh(`cd /root/kept; state=/var/lib/idunn/main/state
   idunn backup --fleet --to /root/kept/fleet-backup.tar.gz --reason 'for ever'
-  python3 -c '${COPY}' $state/records.sqlite records.sqlite; cp $state/secrets.key .
-  python3 -c '${COPY}' $state/observer/observer.sqlite observer.sqlite; gzip -9n *.sqlite`);
+  ${COPY_DATABASE} $state/records.sqlite records.sqlite; cp $state/secrets.key .
+  ${COPY_DATABASE} $state/observer/observer.sqlite observer.sqlite; gzip -9n *.sqlite`);
 const folder = keep(web1, 'daemon');
 
 await web1.powerOff();

@@ -7,11 +7,15 @@ import { gzipSync } from 'node:zlib';
 import { must, mustSee } from '@idunn/authority/testing';
 import { createBucket } from '@idunn/replication/s3';
 import type { Minio } from '../../tests/e2e/lib/minio.ts';
-import type { Host } from '../../tests/e2e/lib/region.ts';
+import type { Server } from '../../tests/e2e/lib/server.ts';
 
 export const COMMIT = 'git -c user.name=ada -c user.email=ada@example.org commit -q --allow-empty';
 
-export function write(host: Host, path: string, text: string): void {
+/** Followed by two paths, this copies a SQLite database that is in use. */
+export const COPY_DATABASE =
+  "python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).backup(sqlite3.connect(sys.argv[2]))'";
+
+export function write(host: Server, path: string, text: string): void {
   mkdirSync(dirname(host.path(path)), { recursive: true });
   writeFileSync(host.path(path), text);
 }
@@ -25,7 +29,7 @@ export function goldenFolder(room: string): string {
 }
 
 /** Copies every file of the host's /root/kept into a package's golden folder. */
-export function keep(host: Host, room: string): string {
+export function keep(host: Server, room: string): string {
   const folder = goldenFolder(room);
   for (const name of readdirSync(host.path('/root/kept'))) {
     writeFileSync(join(folder, name), readFileSync(host.path(`/root/kept/${name}`)));

@@ -16,8 +16,8 @@ export const NARROW_SWEEPS = pathsOf({
   'src/trust': 'trust',
 });
 
-/** Below `packages`. CI always runs it, because any change to a record can break it. */
-export const STORED_DATA = ['daemon/src/golden-data'];
+/** Below `packages`. CI always runs them, because any change to a record can break them. */
+export const STORED_DATA = ['daemon/src/golden-data', 'daemon/src/golden-app'];
 
 /** Below `packages`. CI runs them in its slice, and first where a file beside them has changed. */
 export const SLOW_UNITS = pathsOf({

@@ -1,4 +1,4 @@
-// Today's code uses what scripts/golden-data.ts had each release write.
+// Today's code uses what scripts/golden-data.ts had each release write, and MySQL's part of scripts/golden-app.ts.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -9,12 +9,18 @@ import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { createBackupDriver, createSqliteLease } from '@idunn/drivers';
 import {
+  catalogSchema,
+  GOLDEN_APP_RELEASES,
   GOLDEN_DATA_RELEASES,
   goldenDirectory,
+  mysqlAt,
+  mysqlSite,
   noPostgres,
   postgresSite,
   sqlAt,
+  startMysql,
   startPostgres,
+  TESTED_MYSQL,
 } from '@idunn/drivers/testing';
 import { unpackArchive } from '@idunn/host';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
@@ -202,5 +208,61 @@ for (const release of GOLDEN_DATA_RELEASES) {
     const to = join(goldenDirectory(t), 'state');
     given(await unpackArchive(context, { file, to, state: plan.state ?? assert.fail() }));
     assert.deepEqual(uploadsIn(to), UPLOADS);
+  });
+}
+
+const [MARIADB = assert.fail()] = TESTED_MYSQL;
+
+/** Starts a server with the accounts and databases that the release left, and today's driver over it. */
+async function mysqlShopOf(t: TestContext, release: string) {
+  const fleet = await openGoldenFleet(t, goldenFile(release, 'app-fleet-backup.tar.gz'));
+  const { plan, replica } = await fleet.admitted('shop');
+  const server = await startMysql(t, MARIADB);
+  const { host, password, hash } = new URL(server.root);
+  const dump = gunzipSync(readFileSync(goldenFile(release, 'mysql-server.sql.gz'))).toString();
+  // The server has its own local accounts already.
+  const input = dump.replace(/^.*@[`']localhost[`'].*/gm, '');
+  execFileSync('mariadb', ['--no-defaults', '-uroot', `-p${password}`, `--socket=${hash.slice(1)}`], { input });
+  const onServer = (url: string): string => Object.assign(new URL(url), { host }).href;
+  const url = onServer(String(given(await fleet.secretStore.read('shop', 'mysql'))));
+  const site = mysqlSite(t, { ...server, url }, { fleet: fleet.id, key: fleet.key.signingKey });
+  const root = goldenDirectory(t, goldenFile(release, 'mysql-state.tar.gz'));
+  const state = { ...(plan.state ?? assert.fail()), root };
+  const urlOf = async (activation: string) =>
+    given(await site.servers.mysql.urlOf(state, { kind: 'service', activation }));
+  return {
+    ...site,
+    state,
+    urlOf,
+    adminUrl: url,
+    plan: { ...plan, state },
+    held: { epoch: replica.epoch ?? assert.fail(), activation: replica.document.activation },
+    login: onServer(readFileSync(goldenFile(release, 'mysql-login.txt'), 'utf8')),
+    async handOver(from: { epoch: number; activation: string | null }): Promise<string> {
+      const to = { epoch: from.epoch + 1, activation: 'next', release: null, stateSchema: state.schema };
+      assert.deepEqual(await site.lease.swap(state, { from, to, deadlineMs: 60_000 }), { kind: 'swapped' });
+      return urlOf('next');
+    },
+  };
+}
+
+for (const release of GOLDEN_APP_RELEASES) {
+  test(`MySQL’s tables of ${release} give the lease, and its dump is restored`, { skip: MARIADB.skip }, async (t) => {
+    const shop = await mysqlShopOf(t, release);
+    const { lease, state, held, login } = shop;
+    assert.partialDeepStrictEqual(Object.values(given(await lease.prepare(state))), [held]);
+    assert.partialDeepStrictEqual(given(await lease.readClaim(state)), { fleet: 'main', target: 'shop' });
+    const catalogs = await mysqlAt(shop.adminUrl, 'SELECT catalog FROM idunn_states.catalog');
+    assert.equal(catalogs.length, 3);
+    for (const one of catalogs.map((text) => JSON.parse(String(text)))) assert.deepEqual(catalogSchema.parse(one), one);
+    for (const url of [login, await shop.urlOf(held.activation)]) await mysqlAt(url, "INSERT orders VALUES ('third')");
+
+    const next = await shop.handOver(held);
+    await assert.rejects(mysqlAt(login, 'SELECT 1'), /Access denied/);
+    assert.deepEqual(await mysqlAt(next, 'SELECT * FROM items'), ['first', 'second', 'third', 'third']);
+
+    const epoch = held.epoch + 2;
+    await restore(t, shop, shop.plan, goldenFile(release, 'mysql-backup.tar.gz'), epoch);
+    assert.deepEqual(await mysqlAt(await shop.handOver({ epoch, activation: null }), 'SELECT * FROM items'), ['first']);
   });
 }

@@ -1,23 +1,11 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
-import { gunzipSync } from 'node:zlib';
 import { createSecretStore } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { unpackArchive } from '@idunn/host';
-import {
-  type Digest,
-  isDigest,
-  ok,
-  openRecordStore,
-  ownUser,
-  type RecordKind,
-  randomIds,
-  systemClock,
-  systemTimers,
-} from '@idunn/kernel';
+import { type Digest, isDigest, ok, ownUser, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
 import { OBSERVER_KINDS } from '@idunn/observer';
 import {
@@ -36,12 +24,18 @@ import { ALL_KINDS, openDaemonContext } from './context.ts';
 import { openFleet } from './fleet/fleet-source.ts';
 import { listRecords } from './records.ts';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from './testing/golden.ts';
+import { openGoldenStore } from './testing/golden-fleet.ts';
 import { admittedDossier } from './verify/dossier.ts';
 
 /** All kinds but `incident`, `set-aside` and `takeover`, which a healthy fleet does not have. */
 const WRITTEN_KINDS = `activation batch bootstrap-incarnation continuity desired given-secret incarnation jobs
   machine open-exec operation page-session plan ready-proof receipts region-run release release-authorization rollout
   secret stop target tenure transaction`;
+const LATER_KINDS = {
+  '56900372': [],
+  '5ad3813b': ['restriction-agreed'],
+  '53424c07': ['restriction-agreed', 'known-operations', 'later-incident', 'watch'],
+};
 
 const { signal } = new AbortController();
 const clock = systemClock();
@@ -54,25 +48,6 @@ const siteIn = (directory: string) => ({
   timers: systemTimers,
   ids: randomIds,
 });
-
-/** Opens a golden store. Each record must come out as it was written, and the history must be whole. */
-async function openStore(t: TestContext, release: string, name: string, kinds: readonly RecordKind[]) {
-  const ends = new AsyncDisposableStack();
-  t.after(() => ends.disposeAsync());
-  const file = join(goldenDirectory(t), name);
-  writeFileSync(file, gunzipSync(readFileSync(goldenFile(release, `${name}.gz`))));
-  const database = new DatabaseSync(file);
-  const rows = database.prepare('SELECT space, kind, id, value FROM record').all();
-  const entries = database.prepare('SELECT 1 FROM history').all().length;
-  database.close();
-  const store = ends.adopt(await openRecordStore({ file, kinds, clock }), (opened) => opened.close());
-  for (const { value, ...key } of rows) {
-    const record = await store.get(key as unknown as Parameters<typeof store.get>[0]);
-    assert.deepEqual(record?.value, JSON.parse(String(value)));
-  }
-  assert.equal(await store.verifyHistory(), entries);
-  return { store, kinds: [...new Set(rows.map(({ kind }) => String(kind)))].toSorted() };
-}
 
 /** The fleet's directory, as its backup holds it. */
 const configurationOf = (t: TestContext, release: string): string =>
@@ -98,9 +73,8 @@ function registryIn(directory: string): RegistryPort {
 
 for (const release of GOLDEN_RELEASES) {
   test(`the daemon’s records of ${release} open whole`, async (t) => {
-    const { store, kinds } = await openStore(t, release, 'records.sqlite', ALL_KINDS);
-    const later = release === '56900372' ? [] : ['restriction-agreed'];
-    assert.deepEqual(kinds, [...WRITTEN_KINDS.split(/\s+/), ...later].toSorted());
+    const { store, kinds } = await openGoldenStore(t, release, 'records.sqlite', ALL_KINDS);
+    assert.deepEqual(kinds, [...WRITTEN_KINDS.split(/\s+/), ...LATER_KINDS[release]].toSorted());
     const served = [];
     for (const target of ['diary', 'notes', 'web', 'web~2']) {
       const plan = (await admittedDossier(store, target))?.plan;
@@ -121,7 +95,7 @@ for (const release of GOLDEN_RELEASES) {
   });
 
   test(`the observer’s records of ${release} open whole`, async (t) => {
-    const { store, kinds } = await openStore(t, release, 'observer.sqlite', OBSERVER_KINDS);
+    const { store, kinds } = await openGoldenStore(t, release, 'observer.sqlite', OBSERVER_KINDS);
     assert.deepEqual(kinds, ['anchor', 'incarnation', 'progress']);
     const anchors = await store.list('journal', 'anchor');
     assert.deepEqual(
@@ -131,7 +105,7 @@ for (const release of GOLDEN_RELEASES) {
   });
 
   test(`the secret store of ${release} opens with its key`, async (t) => {
-    const { store } = await openStore(t, release, 'records.sqlite', ALL_KINDS);
+    const { store } = await openGoldenStore(t, release, 'records.sqlite', ALL_KINDS);
     const keyFile = join(goldenDirectory(t), 'secrets.key');
     writeFileSync(keyFile, readFileSync(goldenFile(release, 'secrets.key')), { mode: 0o600 });
     const secrets = createSecretStore({ records: store, keyFile, clock });
@@ -215,7 +189,7 @@ for (const release of GOLDEN_RELEASES) {
     const { package: pulled = assert.fail() } = given(await packages.resolve(bound, undefined, signal));
 
     // The plan is the one that the release froze for this package.
-    const { store } = await openStore(t, release, 'records.sqlite', ALL_KINDS);
+    const { store } = await openGoldenStore(t, release, 'records.sqlite', ALL_KINDS);
     const { plan } = (await admittedDossier(store, 'web')) ?? assert.fail();
     assert.deepEqual(plan.package, pulled);
     const [frozen, stage] = [{ ...plan, package: pulled }, stageId('web', pulled.digest)];

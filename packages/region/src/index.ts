@@ -24,6 +24,7 @@ export * from './model/ended.ts';
 export { type Copy, isSameRun, type Needs, type Positions, type Run } from './model/field-schemas.ts';
 export { KEYS } from './model/keys.ts';
 export * from './model/member.ts';
+export { operationsSchema } from './model/operations.ts';
 export { type RestrictionState, restrictionsSchema, type SharedRestrictions } from './model/restrictions.ts';
 export { REGION_RECORD_KINDS, type Tenure } from './model/tenure.ts';
 export type * from './model/view.ts';

@@ -15,7 +15,7 @@ import {
   podTaskPorts,
   SetNotes,
 } from '@idunn/drivers/kubernetes';
-import { GOLDEN_DATA_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
+import { goldenDirectory } from '@idunn/drivers/testing';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given, until } from '@idunn/kernel/testing';
 import { podContractOf } from '@idunn/release';
@@ -53,7 +53,10 @@ users: [{ name: c, user: { token: t } }]`,
   return kubeconfig;
 }
 
-for (const release of GOLDEN_DATA_RELEASES) {
+/** The releases that changed what Idunn stores in a cluster. */
+const RELEASES = ['5ad3813b'];
+
+for (const release of RELEASES) {
   test(`a cluster’s objects of ${release} are adopted as they are, after the daemon’s reboot`, async (t) => {
     const { id: fleet, ...opened } = await openGoldenFleet(t, goldenFile(release, 'cluster-fleet-backup.tar.gz'));
     const { plan, replica } = await opened.admitted('web');

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, hash, sign } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import type { PasskeyRequest, PersonLink } from '@idunn/client';
 import { type Outcome, randomIds, type StoredRecord } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import { isoCBOR } from '@simplewebauthn/server/helpers';
+import { signWithPasskey } from '../testing/passkey.ts';
 import { CHALLENGE_LIFETIME_MS, passkeys } from './passkeys.ts';
 import { INVITATION_LIFETIME_MS, PeopleStore } from './people.ts';
 import { PAGE_KINDS, SESSION_KIND } from './record.ts';
@@ -17,8 +17,6 @@ const OPERATOR = { actor: 'login:ada', tenant: 'local' };
 const valueIn = <T>(outcome: Outcome<T>): T => (outcome.ok ? outcome.value : assert.fail(outcome.refusal.reason));
 const codeOf = (outcome: Outcome<unknown>): string => (outcome.ok ? 'ok' : outcome.refusal.code);
 const secretIn = (link: Outcome<PersonLink>): string => new URL(valueIn(link).url).hash.slice(1);
-const cbor = (...pairs: [unknown, unknown][]): Buffer => Buffer.from(isoCBOR.encode(new Map(pairs) as never));
-const encoded = (bytes: Buffer | string): string => Buffer.from(bytes).toString('base64url');
 
 function setUp() {
   const records = new Map<string, StoredRecord>();
@@ -38,28 +36,11 @@ function setUp() {
   const people = new PeopleStore(deps, sessions);
   const gate = passkeys(deps, people);
 
-  /** Like a synced passkey, it has no counter that would stop a replay. */
   function device(name: string) {
-    const { privateKey, publicKey } = generateKeyPairSync('ed25519');
-    const key = cbor(
-      [1, 1],
-      [3, -8],
-      [-1, 6],
-      [-2, Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')],
-    );
-    return async (invitation?: string, { origin = ORIGIN, flags = 5, fmt = 'none' } = {}): Promise<PasskeyRequest> => {
+    const { privateKey } = generateKeyPairSync('ed25519');
+    return async (invitation?: string, unusual = {}): Promise<PasskeyRequest> => {
       const { challenge } = valueIn(await gate.challenge(ORIGIN, invitation)).options as { challenge: string };
-      const client = JSON.stringify({ type: invitation ? 'webauthn.create' : 'webauthn.get', challenge, origin });
-      const head = Buffer.from([...hash('sha256', HOST, 'buffer'), flags + (invitation ? 64 : 0), 0, 0, 0, 0]);
-      const created = Buffer.concat([head, Buffer.alloc(17), Buffer.of(name.length), Buffer.from(name), key]);
-      const response = {
-        clientDataJSON: encoded(client),
-        attestationObject: encoded(cbor(['fmt', fmt], ['attStmt', new Map()], ['authData', created])),
-        authenticatorData: encoded(head),
-        signature: encoded(sign(null, Buffer.concat([head, hash('sha256', client, 'buffer')]), privateKey)),
-      };
-      const credential = { id: encoded(name), rawId: encoded(name), type: 'public-key', response };
-      return { credential, ...(invitation && { invitation }) };
+      return signWithPasskey(name, privateKey, { challenge, origin: ORIGIN, invitation, ...unusual });
     };
   }
   const invite = (name: string, by = OPERATOR) => people.invite({ name, role: 'admin', services: null }, ORIGIN, by);

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import type { TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { createSecretStore, openKeyring } from '@idunn/drivers';
 import { goldenDirectory } from '@idunn/drivers/testing';
-import { openRecordStore, ownUser, systemClock, systemTimers } from '@idunn/kernel';
+import { openRecordStore, ownUser, type RecordKind, systemClock, systemTimers } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
 import { ALL_KINDS, RECORDS } from '../context.ts';
 import type { MaintenanceContext } from '../records-tool/context.ts';
@@ -48,4 +49,23 @@ export async function openGoldenFleet(t: TestContext, backup: string) {
       return { plan, replica: body ?? assert.fail() };
     },
   };
+}
+
+/** Opens a golden store. Each record must come out as it was written, and the history must be whole. */
+export async function openGoldenStore(t: TestContext, release: string, name: string, kinds: readonly RecordKind[]) {
+  const ends = new AsyncDisposableStack();
+  t.after(() => ends.disposeAsync());
+  const file = join(goldenDirectory(t), name);
+  writeFileSync(file, gunzipSync(readFileSync(goldenFile(release, `${name}.gz`))));
+  const database = new DatabaseSync(file);
+  const rows = database.prepare('SELECT space, kind, id, value FROM record').all();
+  const entries = database.prepare('SELECT 1 FROM history').all().length;
+  database.close();
+  const store = ends.adopt(await openRecordStore({ file, kinds, clock: systemClock() }), (opened) => opened.close());
+  for (const { value, ...key } of rows) {
+    const record = await store.get(key as unknown as Parameters<typeof store.get>[0]);
+    assert.deepEqual(record?.value, JSON.parse(String(value)));
+  }
+  assert.equal(await store.verifyHistory(), entries);
+  return { store, kinds: [...new Set(rows.map(({ kind }) => String(kind)))].toSorted() };
 }

@@ -6,10 +6,13 @@ import type { TestContext } from 'node:test';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /** The releases for which `scripts/golden-files.ts` has written a folder of golden files. */
-export const GOLDEN_RELEASES = ['56900372', '5ad3813b'] as const;
+export const GOLDEN_RELEASES = ['56900372', '5ad3813b', '53424c07'] as const;
 
-/** Those whose folder also has the files of `scripts/golden-data.ts` and `scripts/golden-cluster.ts`. */
+/** Those whose folder also has the files of `scripts/golden-data.ts`. */
 export const GOLDEN_DATA_RELEASES = GOLDEN_RELEASES.slice(1);
+
+/** Those whose folder also has the files of `scripts/golden-app.ts` and `scripts/golden-region.ts`. */
+export const GOLDEN_APP_RELEASES = GOLDEN_RELEASES.slice(2);
 
 /** The script's first commit and the two files of its program, which are the same in every release. */
 export const GOLDEN_APP = {

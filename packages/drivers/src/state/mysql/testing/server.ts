@@ -79,12 +79,16 @@ export async function startMysql(t: Ends, version: TestedMysql, settings: MysqlS
 export function mysqlSite(
   t: Ends,
   { url, places, bin }: Awaited<ReturnType<typeof startMysql>>,
-  { fleet = 'f', stateId = `shop-${randomBytes(4).toString('hex')}` } = {},
+  {
+    fleet = 'f',
+    stateId = `shop-${randomBytes(4).toString('hex')}`,
+    key = { privateKey: generateKeyPairSync('ed25519').privateKey },
+  } = {},
 ) {
   const root = mkdtempSync(join(tmpdir(), 'idunn-state-'));
   const secretStore = { read: async () => ok(Buffer.from(url)), list: async () => [] };
   const secrets = { secretStore, timers: systemTimers };
-  const options = { fleet, key: generateKeyPairSync('ed25519'), secrets, clock: systemClock() };
+  const options = { fleet, key, secrets, clock: systemClock() };
   const { lease, mysql: access } = withMysql(createSqliteLease(), options);
   t.after(() => lease.close().then(() => removeTree(root)));
   const mysql = { id: 'db', secret: { name: 'mysql', storedFor: 'shop' }, variables: {} };
