@@ -69,7 +69,7 @@ export type ReplayPort = (
   progress: ReleaseProgress,
 ) => Promise<Outcome<ReplaySummary>>;
 
-/** Requests for a program on a copy. It then sees neither `hidden` nor the machine's sockets and /tmp. */
+/** Requests for a program on a copy. Its sandbox hides `hidden`, beside the paths that the host hides. */
 export interface ConfinedReplay extends ReplayOrders {
   readonly hidden: readonly string[];
   /** Set if the start is also the rehearsal. It then has this long, and all checks of a rehearsal come first. */

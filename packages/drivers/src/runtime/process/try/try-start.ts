@@ -39,7 +39,7 @@ export type TrialFacts = ExplorerResult & { readonly madeUp: readonly string[] }
 
 type TrialDeps = Pick<Staging, 'options' | 'machine' | 'place' | 'port' | 'manager' | 'sandbox'>;
 
-/** Starts a build once on empty stores. It stages a replay without requests, whose sandbox hides the most. */
+/** Starts a build once on empty stores. It stages a replay without requests. */
 export async function tryStart(
   { plan, release, hidden, database, paths = [], commands = [] }: TrialStartRequest,
   deps: TrialDeps,

@@ -63,11 +63,16 @@ test('P5: SQL on a temporary server reaches no other server', {
   assert.ok(programs);
   const servers = new TemporaryServers({ data: join(root, 'data'), sockets: join(root, 'sockets') });
   await using server = await servers.start(programs, {}, t.signal);
-  await using other = createServer((client) => client.destroy()).listen(0, '127.0.0.1');
+  let calls = 0;
+  await using other = createServer((client) => {
+    calls += 1;
+    client.destroy();
+  }).listen(0, '127.0.0.1');
   await once(other, 'listening');
   const call = `SELECT dblink_connect('host=127.0.0.1 port=${(other.address() as AddressInfo).port}')`;
   await inSession(server.urlOf('postgres'), async (session) => {
     await session.query('CREATE EXTENSION dblink');
-    await assert.rejects(session.query(call), { detail: /Connection refused/ });
+    await assert.rejects(session.query(call), /could not establish connection/);
   });
+  assert.equal(calls, 0);
 });
