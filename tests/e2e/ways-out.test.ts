@@ -45,7 +45,7 @@ async function liveApp(t: TestContext, ways: string, user: string | undefined) {
     service: `${program}\nargs = ["start", "{state-root}", "{endpoint-port}"]\nprotocol = "http"\nrouted = true`,
     health: 'kind = "http"\npath = "/health"\ninterval_ms = 200',
     recipe: `[[state.store]]\nid = "data"\nkind = "files"\npath = "data"
-[release_command]\n${program}\nargs = ["migration", "{state-root}"]
+${user ? `[release_command]\n${program}\nargs = ["migration", "{state-root}"]` : ''}
 [runner.build]\nprograms = ["python3"]
 [[step]]\nid = "build"\nprofile = "build"\nargv = ["python3", "shop/app.py", "build", "none"]\n`,
     interpreter: { name: 'python3', path: realpathSync(PYTHON) },
@@ -86,8 +86,6 @@ interface Kind {
   run(app: Awaited<ReturnType<typeof liveApp>>): Promise<string>;
   /** The ways that must be open; by default none. The open ones show that the app can tell. */
   readonly open?: RegExp;
-  /** A preview has a user of its own in any case. */
-  readonly isPreview?: boolean;
 }
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -115,11 +113,11 @@ const KINDS: Readonly<Record<string, Kind>> = {
     run: ({ reporting, withSetting }) =>
       withSetting('previews', `data = "copy"\nscrub = ${JSON.stringify(REPORT)}`, () => reporting('', ...PREVIEW)),
   },
-  'the build of a preview': { run: ({ reporting }) => reporting('build', ...PREVIEW), isPreview: true },
-  'the migration of a preview': { run: ({ reporting }) => reporting('migration', ...PREVIEW), isPreview: true },
-  'the rehearsal of a preview': { run: ({ reporting }) => reporting('start', ...PREVIEW), isPreview: true },
-  'a process of a preview': { run: (app) => execInPreview(app, '--with-lease'), isPreview: true },
-  'a read-only exec in a preview': { run: (app) => execInPreview(app), isPreview: true },
+  'the build of a preview': { run: ({ reporting }) => reporting('build', ...PREVIEW) },
+  'the migration of a preview': { run: ({ reporting }) => reporting('migration', ...PREVIEW) },
+  'the rehearsal of a preview': { run: ({ reporting }) => reporting('start', ...PREVIEW) },
+  'a process of a preview': { run: (app) => execInPreview(app, '--with-lease') },
+  'a read-only exec in a preview': { run: (app) => execInPreview(app) },
   'the trial of a backup': {
     async run({ idunn, root }) {
       await writeFile(join(root, 'data/reporter'), 'start');
@@ -128,6 +126,9 @@ const KINDS: Readonly<Record<string, Kind>> = {
     },
   },
 };
+
+/** Root could undo the mounts of these. A release command and a preview never run as root. */
+const AS_ROOT = ['the live service', 'a read-only exec', 'a rehearsal', 'the trial of a backup'];
 
 async function execInPreview({ reporting, idunn }: Parameters<Kind['run']>[0], ...options: string[]): Promise<string> {
   const output = await reporting('', ...PREVIEW);
@@ -140,7 +141,7 @@ for (const user of ['irc', undefined]) {
     const ways = await openWays(t);
     const names = [...Object.keys(JSON.parse(ways)), ...(user ? [] : ['mounts'])];
     const app = await liveApp(t, ways, user);
-    for (const [name, kind] of Object.entries(KINDS).filter(([, { isPreview }]) => user ?? !isPreview)) {
+    for (const [name, kind] of Object.entries(KINDS).filter(([one]) => user ?? AS_ROOT.includes(one))) {
       await t.test(name, async () => {
         const output = await kind.run(app);
         const [, reached] = /reached <([^>]*)>/.exec(output) ?? assert.fail(`the program did not report: ${output}`);
