@@ -29,8 +29,8 @@ type Content = string | Buffer | AsyncIterable<unknown>;
 export type AddEntry = (header: TarHeader, content?: Content) => Promise<void>;
 
 /**
- * A tar stream of what `fill` adds. `fill` starts with the first read, and has ended when the stream closes. So a stream
- * that is destroyed, or never read, keeps no file open.
+ * A tar stream of what `fill` adds. `fill` starts with the first read, and has ended when the stream closes. So a
+ * stream that is destroyed, or never read, keeps no file open.
  */
 export const tarOf = (fill: (add: AddEntry) => Promise<void>): Readable =>
   Readable.from(packed(fill), { objectMode: false });
