@@ -7,9 +7,17 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { changedJobs } from './lib/changed-jobs.mjs';
-import { changedFiles, checkoutDigest, currentCommit, latestChange, repositoryFiles } from './lib/checkout.mjs';
+import {
+  changedFiles,
+  checkoutDigest,
+  cleanCommit,
+  currentCommit,
+  latestChange,
+  repositoryFiles,
+} from './lib/checkout.mjs';
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
+import { noteTiming, readDurations } from './lib/durations.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
 import {
@@ -23,10 +31,12 @@ import {
 } from './lib/preparation.mjs';
 import { prepareClone } from './lib/prepare-clone.mjs';
 import { openProgress } from './lib/progress.mjs';
-import { ROOT, TESTED_COMMAND } from './lib/root.mjs';
+import { TESTED_COMMAND } from './lib/root.mjs';
 import { runJobs } from './lib/run-jobs.mjs';
 import { endAll } from './lib/run-program.mjs';
-import { jobsOf } from './lib/run-suite.mjs';
+import { jobsOf, jobsOfAnyUser } from './lib/run-suite.mjs';
+import { judgeReport, REPORTS_DIRECTORY, writeReport } from './lib/shard-reports.mjs';
+import { parseShard, planLine, planShards } from './lib/shards.mjs';
 import { sliceOrder, startsNodes } from './lib/slice.mjs';
 import { SUITES } from './lib/suites.mjs';
 import { requireEveryTest } from './lib/test-files.mjs';
@@ -38,20 +48,20 @@ const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
   --changed [--since REV]
                         types, lint, rules and the nearest tests, for uncommitted changes or else the last commit
   --all [--restart]     every test and quick proof; goes on where an interrupted or failed run ended
+  --all --shard I/N     one of N parts of that; node scripts/shards.mjs N tells whether all have passed
   --ci [--since REV]    what .ci/run runs: the default, then slow tests for the changes, and a rotating share
   SUITE…                whole suites: ${SUITES.map(({ name }) => name).join(', ')}`;
 
 /** Most jobs wait for processes and disks half of their time. */
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
-const BUDGETS_S = { changed: 2 * 60, verify: 12 * 60, ci: 30 * 60, all: 60 * 60 };
+const BUDGETS_S = { changed: 2 * 60, verify: 12 * 60, ci: 30 * 60, shard: 30 * 60, all: 60 * 60 };
 /** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
 const SLICE = { untilS: 19 * 60, leastJobs: 6 };
 /** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. It takes up to 4 minutes. */
 const CLUSTER_UNTIL_S = 24 * 60;
 /** `--changed` starts no optional test after the first time, and ends those that still run at the second. */
 const CHANGED = { untilS: 80, endS: 105 };
-const PROGRESS_FILE = join(ROOT, 'node_modules/.cache/verify-progress.json');
 
 const begun = performance.now();
 const elapsedS = () => (performance.now() - begun) / 1000;
@@ -65,6 +75,8 @@ let allJobs = [];
 /** @type {readonly import('./lib/debian-packages.mjs').DebianPackage[]} */
 let missing = [];
 let isInterrupted = false;
+/** The commit that a shard's report names. A change of the checkout during the run clears it. */
+let testedCommit = cleanCommit();
 
 try {
   await verify();
@@ -83,6 +95,7 @@ function readOptions() {
         changed: flag,
         all: flag,
         restart: flag,
+        shard: { type: 'string' },
         ci: flag,
         since: { type: 'string' },
         help: { ...flag, short: 'h' },
@@ -98,10 +111,12 @@ function readOptions() {
       throw new Error('Choose one of --changed, --all, --ci and suites.');
     }
     if (values.restart && !values.all) throw new Error('--restart goes with --all.');
+    if (values.shard !== undefined && !values.all) throw new Error('--shard goes with --all.');
     if (values.since !== undefined && !values.ci && !values.changed)
       throw new Error('--since goes with --changed or --ci.');
-    if (values.changed && values.since === undefined) return { ...values, suites, files: latestChange() };
-    return { ...values, suites, files: values.ci || values.changed ? changedFiles(values.since) : [] };
+    const chosen = { ...values, suites, shard: values.shard === undefined ? undefined : parseShard(values.shard) };
+    if (values.changed && values.since === undefined) return { ...chosen, files: latestChange() };
+    return { ...chosen, files: values.ci || values.changed ? changedFiles(values.since) : [] };
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`);
     return process.exit(2);
@@ -109,7 +124,7 @@ function readOptions() {
 }
 
 async function verify() {
-  const { all, changed, ci, suites } = options;
+  const { all, changed, ci, shard, suites } = options;
   requireEveryTest(SUITES);
   await prepareClone();
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
@@ -133,7 +148,7 @@ async function verify() {
   // Tests run built files, which must be of these sources.
   if (suites.length > 0) await run(allJobs.filter(({ suite }) => suite === 'build' || suites.includes(suite)));
   else if (changed) await runChanged();
-  else if (all) await runEverything();
+  else if (all) await runResuming(shard === undefined ? allJobs : jobsOfShard(shard));
   else await run(allJobs.filter(({ tier }) => tier === 'verify'));
   if (ci) {
     console.log(`${timeLine('verify', elapsedS(), BUDGETS_S.verify)}   ${countsLine(sumOf(results.values()))}`);
@@ -145,7 +160,7 @@ async function verify() {
     console.log(`${tookS.toFixed(1).padStart(9)} s  ${name}`);
   }
   const budget = all || suites.length > 0 ? 'all' : ci ? 'ci' : changed ? 'changed' : 'verify';
-  console.log(timeLine('all', elapsedS(), BUDGETS_S[budget]));
+  console.log(timeLine('all', elapsedS(), BUDGETS_S[shard === undefined ? budget : 'shard']));
   requireEvidence();
 }
 
@@ -172,6 +187,7 @@ async function run(jobs, { mayStart = () => true, ended = () => {} } = {}) {
     const startedS = elapsedS();
     const result = { ...(await job.run()), tookS: elapsedS() - startedS };
     results.set(job.name, result);
+    noteTiming(job.name, result);
     ended(job.name, result);
     const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok' : 'skipped';
     const place = `${jobs.filter(({ name }) => results.has(name)).length}/${jobs.length}`;
@@ -180,26 +196,39 @@ async function run(jobs, { mayStart = () => true, ended = () => {} } = {}) {
   });
 }
 
-async function runEverything() {
+/** @param {import('./lib/shards.mjs').Shard} shard Prints its plan. */
+function jobsOfShard({ index, count }) {
+  const plan = planShards(jobsOfAnyUser(), readDurations(), count)[index - 1];
+  if (plan === undefined) throw new Error(`There is no shard ${index}/${count}.`);
+  const changes = testedCommit === null ? ' with uncommitted changes' : '';
+  console.log(`shard ${index}/${count} of commit ${currentCommit()}${changes}: ${planLine(plan)}`);
+  return plan.jobs.flatMap(({ name }) => allJobs.filter((job) => job.name === name));
+}
+
+/** @param {readonly Job[]} jobs Leaves out those that passed in an unfinished run of the same sources. */
+async function runResuming(jobs) {
   const digest = checkoutDigest();
-  if (digest === null) return run(allJobs);
-  if (options.restart) openProgress(PROGRESS_FILE, '').forget();
+  if (digest === null) return run(jobs);
+  const file = join(REPORTS_DIRECTORY, `progress-${options.shard?.index ?? 'all'}.json`);
+  if (options.restart) openProgress(file, '').forget();
   const settings = Object.entries(process.env).filter(([name]) => /^IDUNN_|_(?:SEEDS?|RUNS)$/.test(name));
   const key = JSON.stringify([digest, process.getuid?.(), settings]);
-  const progress = openProgress(PROGRESS_FILE, key);
+  const progress = openProgress(file, key);
   // Git ignores what the build makes, so the digest does not show whether that is still there.
-  for (const { name, suite } of allJobs) {
+  for (const { name, suite } of jobs) {
     const earlier = progress.earlier.get(name);
     if (earlier !== undefined && suite !== 'build') results.set(name, earlier);
   }
   const resumed = `${results.size} jobs passed in an earlier run of these sources; --restart runs them again`;
   const isResumed = results.size > 0;
   if (isResumed) console.log(resumed);
-  await run(
-    allJobs.filter(({ name }) => !results.has(name)),
-    // A job that ran while a file was edited says nothing about these sources.
-    { ended: (name, result) => (checkoutDigest() === digest ? progress.record(name, result) : undefined) },
-  );
+  /** @type {typeof progress.record} A job that ran while a file was edited says nothing about these sources. */
+  const ended = (name, result) => {
+    if (checkoutDigest() === digest) progress.record(name, result);
+    else testedCommit = null;
+  };
+  const waiting = jobs.filter(({ name }) => !results.has(name));
+  await run(waiting, { ended });
   if (isResumed) console.log(resumed);
   if (sumOf(results.values()).failed === 0) progress.forget();
 }
@@ -240,10 +269,21 @@ function interrupt() {
     .finally(() => process.exit(1));
 }
 
+/** @type {(shard: import('./lib/shards.mjs').Shard, errors: number) => void} */
+function reportShard(shard, errors) {
+  const total = sumOf(results.values());
+  const commit = cleanCommit() === testedCommit ? testedCommit : null;
+  const report = { ...total, failed: total.failed + errors, commit, tookS: elapsedS() };
+  writeReport(REPORTS_DIRECTORY, shard, report);
+  const { text } = judgeReport(report, currentCommit());
+  console.log(`shard ${shard.index}/${shard.count} of commit ${currentCommit()}: ${text}`);
+}
+
 /** @param {string | null} error What ended the run, other than its jobs. */
 function finish(error) {
   if (error !== null) console.log(error);
   if (missing.length > 0) console.log(howToInstall(missing));
+  if (options.shard !== undefined) reportShard(options.shard, error === null ? 0 : 1);
   console.log(closingLines(allJobs, results, error === null ? 0 : 1).join('\n'));
   process.exitCode = error === null && sumOf(results.values()).failed === 0 ? 0 : 1;
 }

@@ -22,6 +22,12 @@ const untrackedFiles = () => pathsIn(git('ls-files', '-z', '--others', '--exclud
 /** Empty outside a repository. */
 export const currentCommit = () => git('rev-parse', 'HEAD').trim();
 
+/** The current commit if no file differs from it, and otherwise `null`. */
+export function cleanCommit() {
+  const commit = currentCommit();
+  return commit !== '' && changedFiles('HEAD').length === 0 ? commit : null;
+}
+
 /** @param {string} commit */
 export const seedOf = (commit) => Number.parseInt(commit.slice(0, 7) || '1', 16);
 

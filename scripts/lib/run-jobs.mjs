@@ -15,8 +15,25 @@
  */
 
 /**
- * Runs jobs in their order, some at once. One that would use what is in use is passed over until that is free.
+ * The job that may start now, if any. One that would use what is in use is passed over until that is free.
  * Proofs put their servers under load, so they get at most half of the places.
+ *
+ * @type {(waiting: readonly Job[], running: readonly Job[], atOnce: number) => Job | undefined}
+ */
+export function nextJob(waiting, running, atOnce) {
+  if (running.length >= atOnce) return undefined;
+  const proofs = running.filter(({ kind }) => kind === 'proof').length;
+  /** @param {Job} job */
+  const fits = (job) => {
+    if (job.kind === 'proof' && proofs >= atOnce / 2) return false;
+    return running.every((other) => !job.alone && !other.alone && !other.uses.some((one) => job.uses.includes(one)));
+  };
+  const first = waiting.find((job) => job.alone || fits(job));
+  return first !== undefined && fits(first) ? first : undefined;
+}
+
+/**
+ * Runs jobs in their order, some at once.
  *
  * @param {readonly Job[]} jobs
  * @param {number} atOnce
@@ -26,15 +43,9 @@ export async function runJobs(jobs, atOnce, run) {
   const waiting = [...jobs];
   /** @type {Map<Job, Promise<unknown>>} */
   const running = new Map();
-  /** @param {Job} job */
-  const fits = (job) => {
-    const others = [...running.keys()];
-    if (job.kind === 'proof' && others.filter(({ kind }) => kind === 'proof').length >= atOnce / 2) return false;
-    return others.every((other) => !job.alone && !other.alone && !other.uses.some((one) => job.uses.includes(one)));
-  };
   while (waiting.length + running.size > 0) {
-    const chosen = waiting.find((job) => job.alone || fits(job));
-    if (chosen === undefined || !fits(chosen) || running.size >= atOnce) {
+    const chosen = nextJob(waiting, [...running.keys()], atOnce);
+    if (chosen === undefined) {
       await Promise.race(running.values());
       continue;
     }

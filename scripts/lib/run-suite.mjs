@@ -7,7 +7,7 @@ import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
 import { startsNodes } from './slice.mjs';
-import { EXCLUSIVE } from './suites.mjs';
+import { EXCLUSIVE, suitesFor } from './suites.mjs';
 import { declaredTests, filesOf } from './test-files.mjs';
 
 /** @typedef {import('./suites.mjs').Suite} Suite */
@@ -72,6 +72,9 @@ export function jobsOf(suite, missing) {
     }),
   ];
 }
+
+/** The same list on every machine. Root leaves a few of these jobs out, and has no others. */
+export const jobsOfAnyUser = () => suitesFor({ isRoot: false }).flatMap((suite) => jobsOf(suite, []));
 
 /** @param {Tests} tests Returns the files of each job. */
 function groupsOf(tests) {

@@ -65,7 +65,6 @@ const DATABASE_COPIES = [
   'migration/rehearse-database',
   'migration/live-database',
   'postgres/rehearsal/temporary-server',
-  'store/contract',
   'mysql/contract',
   'mysql/store',
 ].map((name) => `src/state/${name}`);
@@ -86,6 +85,7 @@ const PROMISES = {
   'nothing serves that was not sealed and proven': ['verify'],
   'a deployment survives the death of the deployer': ['crash'],
   'a service is brought back for ever': ['continuity'],
+  'a migration that fails is undone, and a backup is restored': ['migrations'],
   'a status is never a guess': ['observer-away'],
   'a refusal says what to do next': ['failures'],
 };
@@ -94,7 +94,6 @@ const CORE = Object.values(PROMISES).flat();
 const IN_CI = ['way-back'];
 /** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
 const AS_OTHERS = ['deploy', 'crash', 'gated', 'stop-then-start'];
-const RUN_ELSEWHERE = process.getuid?.() === 0 ? AS_OTHERS : [];
 
 /** @type {(folders: readonly string[], how: Omit<Tests, 'folder'>) => Tests[]} */
 const inEach = (folders, how) => folders.map((folder) => ({ ...how, folder }));
@@ -106,8 +105,8 @@ const SLOW_FILES = [...SLOW_UNITS, ...STORED_DATA].map((name) => `packages/${nam
 /** @type {(all: readonly Tests[]) => Tests[]} */
 const withoutSlow = (all) => all.map((tests) => ({ ...tests, except: [...(tests.except ?? []), ...SLOW_FILES] }));
 
-/** @type {readonly Suite[]} */
-export const SUITES = [
+/** @type {(user: { isRoot: boolean }) => readonly Suite[]} */
+export const suitesFor = ({ isRoot }) => [
   {
     name: 'build',
     static: true,
@@ -163,11 +162,11 @@ export const SUITES = [
   {
     name: 'end-to-end',
     tests: [
-      { ...END_TO_END, only: CORE.filter((name) => !RUN_ELSEWHERE.includes(name)) },
+      { ...END_TO_END, only: CORE.filter((name) => !(isRoot && AS_OTHERS.includes(name))) },
       { ...END_TO_END, only: IN_CI, tier: 'ci' },
       {
         ...END_TO_END,
-        except: [...CORE, ...RUN_ELSEWHERE, ...IN_CI].map((name) => `tests/e2e/${name}.test.ts`),
+        except: [...CORE, ...(isRoot ? AS_OTHERS : []), ...IN_CI].map((name) => `tests/e2e/${name}.test.ts`),
         tier: 'all',
       },
     ],
@@ -244,6 +243,8 @@ export const SUITES = [
     ],
   },
 ];
+
+export const SUITES = suitesFor({ isRoot: process.getuid?.() === 0 });
 
 /** These start three Kubernetes nodes. That takes two cores and would make other jobs late, so each runs alone. */
 export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;

@@ -164,7 +164,14 @@ test('jobs fill their places, proofs take at most half, and no two share what ex
 });
 
 test('wrong words end verify before it does anything, with the usage', () => {
-  for (const words of [['nothing'], ['--al'], ['--all', 'lint'], ['--restart'], ['--ci', '--since', 'no-such']]) {
+  for (const words of [
+    ['nothing'],
+    ['--al'],
+    ['--all', 'lint'],
+    ['--restart'],
+    ['--shard', '1/2'],
+    ['--ci', '--since', 'no-such'],
+  ]) {
     const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/verify.mjs', ...words], {
       cwd: ROOT,
       encoding: 'utf8',

@@ -1,0 +1,31 @@
+# Every test of one commit, in shards. The run is green only if every shard has passed.
+name: nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  shard:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # ci.yml explains the container and the first three steps.
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Trust the checkout, which another user owns
+        run: git config --system --add safe.directory '*'
+      - run: npm run verify -- --all --shard ${{ matrix.shard }}/${{ strategy.job-total }}
