@@ -1,6 +1,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Scope } from './fleet.ts';
 
@@ -42,8 +43,11 @@ export async function makeNetwork(scope: Pick<Scope, 'after'>): Promise<Network>
   const client = `idunn${id}`;
   await ip(null, [
     `link add ${client} type veth peer name client netns ${hub.pid}`,
-    `addr add ${at(2)}/24 dev ${client}`,
+    // Routes stand in for an address. Chromium, in a test beside this one, cancels its requests when an address changes.
+    ...(existsSync('/proc/sys/net/ipv6') ? [`link set ${client} addrgenmode none`] : []),
     `link set ${client} up`,
+    `route add local ${at(2)} dev ${client}`,
+    `route add ${at(0)}/24 dev ${client} src ${at(2)}`,
   ]);
   await ip(hub, ['link set client master br0 up']);
   return {

@@ -18,22 +18,8 @@ export async function openDevice({ browser, scope }: JobsContext, link: string):
   return tab;
 }
 
-type Answer = Promise<{ status: number; text: string }>;
-
-/** Repeats only a request that Chromium cancelled because another test changed the machine's addresses. */
-export async function askAs(tab: Tab, path: string, body?: object): Answer {
-  const known = tab.complaints.length;
-  return askOnce(tab, path, body).catch(async (error: unknown) => {
-    // The console's message may follow the error.
-    await tab.page.evaluate('new Promise(requestAnimationFrame)');
-    const said = tab.complaints.slice(known).join('; ');
-    if (!said.includes('ERR_NETWORK_CHANGED')) throw new Error(`${path} got no answer: ${said}`, { cause: error });
-    return askOnce(tab, path, body);
-  });
-}
-
 /** Sends a request from the page. Of the live status it reads the first message, and of other streams nothing. */
-const askOnce = ({ page }: Tab, path: string, body?: object): Answer =>
+export const askAs = ({ page }: Tab, path: string, body?: object): Promise<{ status: number; text: string }> =>
   page.evaluate(`(async (path, body) => {
     const key = localStorage.getItem('idunn.session-key');
     const headers = { 'content-type': 'application/json', 'idunn-session-key': key };
