@@ -32,7 +32,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
  * @property {string} folder
  * @property {Tier} [tier]
  * @property {'file' | 'directory' | 'one-process'} job What one job runs. `one-process`: all, without a process for
- *   each file; for tests that share nothing and change nothing of their process.
+ *   each file; for tests that change nothing of their process.
  * @property {number} [parts] Cuts a `one-process` job into so many.
  * @property {readonly string[]} [only]
  * @property {readonly string[]} [except]
@@ -92,6 +92,11 @@ const PROMISES = {
 const CORE = Object.values(PROMISES).flat();
 /** Any change to what Idunn records can break these. */
 const IN_CI = ['way-back'];
+/** The files of each of these suites run in one process, and so share the server of `reusedServer`. */
+const ON_ONE_SERVER = {
+  systemd: ['nginx', 'postgres-systemd', 'systemd', 'systemd-paths', 'tasks-systemd'],
+  nomad: ['machine-managers', 'nomad', 'postgres-nomad', 'tasks-nomad'],
+};
 /** These start and stop most. Root runs them with separate users and as an ordinary user, not a third time. */
 const AS_OTHERS = ['deploy', 'crash', 'gated', 'stop-then-start'];
 
@@ -151,6 +156,8 @@ export const suitesFor = ({ isRoot }) => [
   },
   // CI always tries the page in a browser, an automatic failover, and a staged rollout of real processes.
   { name: 'proofs', tier: 'all', proofs: { page: 'ci', 'region-kill': 'ci', 'canary-good': 'ci' } },
+  { name: 'systemd', tier: 'all', tests: [{ ...END_TO_END, job: 'one-process', only: ON_ONE_SERVER.systemd }] },
+  { name: 'nomad', tier: 'all', tests: [{ ...END_TO_END, job: 'one-process', only: ON_ONE_SERVER.nomad }] },
   {
     name: 'end-to-end-own-users',
     as: 'own-users',
@@ -166,7 +173,9 @@ export const suitesFor = ({ isRoot }) => [
       { ...END_TO_END, only: IN_CI, tier: 'ci' },
       {
         ...END_TO_END,
-        except: [...CORE, ...(isRoot ? AS_OTHERS : []), ...IN_CI].map((name) => `tests/e2e/${name}.test.ts`),
+        except: [...CORE, ...(isRoot ? AS_OTHERS : []), ...IN_CI, ...Object.values(ON_ONE_SERVER).flat()].map(
+          (name) => `tests/e2e/${name}.test.ts`,
+        ),
         tier: 'all',
       },
     ],

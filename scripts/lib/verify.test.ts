@@ -48,7 +48,8 @@ test('the slice begins with a changed test, then with those named like a changed
   ];
   const order = namesOf(sliceOrder(slow, changed, 'a'));
   assert.equal(order[0], 'end-to-end: tests/e2e/tenants.test.ts');
-  for (const name of ['proofs: nomad', 'end-to-end: tests/e2e/nomad.test.ts']) assert.ok(order.indexOf(name) < 4, name);
+  for (const name of ['proofs: nomad', 'nomad: tests/e2e/machine-managers.test.ts and 3 more'])
+    assert.ok(order.indexOf(name) < 4, name);
   assert.deepEqual(order.toSorted(), namesOf(slow).toSorted());
 });
 

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Status } from '@idunn/client';
-import { api, asOperator, NO_NOMAD, NOMAD_SERVER, NOMAD_TABLE, startNomad } from './lib/nomad.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { api, asOperator, NO_NOMAD, NOMAD_TABLE } from './lib/nomad.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 import { makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -14,7 +15,7 @@ const entries = (words = ''): string =>
   [7001, 7002].map((port) => `curl -sf http://127.0.0.1:${port}/entries ${words}`).join(' || ');
 
 test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER }, async (t) => {
-  const server = await bootServer(t, NO_NOMAD ? { network: 'own' } : NOMAD_SERVER);
+  const server = await reusedServer({ nomad: !NO_NOMAD });
   const sh = (lines: string) => server.sh(lines, { directory: '/opt/src/almanac' });
   const admitted = async (former?: string): Promise<string> => {
     const status = async () => (JSON.parse(await sh('idunn status almanac --json || true')) as Status).targets[0];
@@ -22,7 +23,7 @@ test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER 
     return now?.admitted?.activation ?? '';
   };
   await makeRepositories(server.path('/opt/src'));
-  await Promise.all([NO_NOMAD || startNomad(server), sh('idunn setup --yes; idunn init --port 8080')]);
+  await sh('idunn setup --yes; idunn init --port 8080');
   await sh(`sed -i '/^routed = /d' deployment/idunn/recipe.toml
     git add -A; git -c user.name=a -c user.email=a@b commit -qm recipe
     printf '[machines]\\nlisten = "127.0.0.1:7443"\\n' >> /etc/idunn/fleet.toml; idunn machine agent /opt/agent`);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { enableNginx, NO_NGINX } from './lib/nginx.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 import { makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -10,8 +11,8 @@ const skip = NO_SERVER || NO_NGINX || (!existsSync('/usr/bin/curl') && 'curl is 
 const COMMIT = 'git add . && git -c user.name=Ada -c user.email=ada@example.org commit -qm Deploy';
 const FRAGMENT = '/etc/nginx/conf.d/idunn-main.conf';
 
-test('Debian’s nginx.service carries a route, as docs/guides/proxies.md sets it up', { skip }, async (t) => {
-  const server = await bootServer(t, { network: 'own' });
+test('Debian’s nginx.service carries a route, as docs/guides/proxies.md sets it up', { skip }, async () => {
+  const server = await reusedServer();
   const sh = (lines: string) => server.sh(lines, { directory: '/opt/src/almanac' });
   const get = () => sh('curl --silent --fail --max-time 30 --header "Host: shop.example.org" 127.0.0.1/version');
   const status = async () => (await server.run(['idunn', 'status'])).out;

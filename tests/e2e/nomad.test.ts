@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Status } from '@idunn/client';
-import { api, asOperator, NO_NOMAD, NOMAD_SERVER, NOMAD_TABLE, startNomad } from './lib/nomad.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { api, asOperator, NO_NOMAD, NOMAD_TABLE } from './lib/nomad.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 import { makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -32,7 +33,7 @@ const HOG = JSON.stringify({
 });
 
 test('an unmodified program with state runs under Nomad', { skip: NO_SERVER || NO_NOMAD }, async (t) => {
-  const server = await bootServer(t, NOMAD_SERVER);
+  const server = await reusedServer({ nomad: true });
   const sh = server.sh.bind(server);
   const nomad = (lines: string): Promise<string> => asOperator(server, lines);
   const status = async () =>
@@ -43,7 +44,7 @@ test('an unmodified program with state runs under Nomad', { skip: NO_SERVER || N
   const entries = (): Promise<string> => sh('curl --silent --fail http://127.0.0.1:8080/entries');
 
   await makeRepositories(server.path('/opt/src'));
-  await Promise.all([startNomad(server), sh('idunn setup --yes; idunn init --port 8080', SOURCE)]);
+  await sh('idunn setup --yes; idunn init --port 8080', SOURCE);
   await appendFile(server.path('/etc/idunn/fleet.toml'), `\n${NOMAD_TABLE}\n`);
   const binding = (await readFile(server.path(BINDING), 'utf8'))
     .replace(/^\[workload\]/m, '$&\ndriver = "nomad"')

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { noPostgres } from '@idunn/drivers/testing';
 import { ordersClient, runOrders } from './lib/orders-scenario.ts';
 import { ordersOn } from './lib/orders-server.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 
 test('a PostgreSQL app runs as units of dynamic users', { skip: NO_SERVER || noPostgres() }, async (t) => {
-  const place = await ordersOn(await bootServer(t, { network: 'own' }), 'driver = "systemd"');
+  const place = await ordersOn(await reusedServer(), 'driver = "systemd"');
   await runOrders(t, place);
 
   await t.test('two builds that overlap have different users', async () => {

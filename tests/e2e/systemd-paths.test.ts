@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 import { until } from './lib/until.ts';
 
 const skip = NO_SERVER || (!existsSync('/usr/bin/bwrap') && 'bwrap is not installed');
@@ -103,7 +104,7 @@ PORT = "{endpoint-port}"
 `;
 
 test('units of systemd open /dev/stdout, and write scratch paths and stores in their tree', { skip }, async (t) => {
-  const server = await bootServer(t, { network: 'own' });
+  const server = await reusedServer();
   const sh = (lines: string) => server.sh(lines, { directory: '/opt/src/shop' });
   for (const [name, text] of Object.entries(FILES)) {
     const file = server.path(`/opt/src/shop/${name}`);

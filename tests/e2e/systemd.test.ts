@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { createClient } from '@idunn/client';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 import { makeRepositories } from './lib/set-up.ts';
 import { until } from './lib/until.ts';
 
@@ -30,7 +31,7 @@ while True: signal.pause()
 const WORKLOAD = '[workload]\ndriver = "systemd"\n';
 
 test('an unmodified program with state runs as units of systemd', { skip }, async (t) => {
-  const server = await bootServer(t, { network: 'own' });
+  const server = await reusedServer();
   const sh = (lines: string, input = '') => server.sh(lines, { directory: '/opt/src/shop', input });
   const status = async () => {
     const said = await createClient(server.path('/run/idunn/main/operator.sock')).status();

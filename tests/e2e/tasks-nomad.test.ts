@@ -1,13 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { test } from 'node:test';
 import { PACKAGED, runManagedTasks, SOURCE } from './lib/managed-tasks.ts';
-import { api, asOperator, NO_NOMAD, NOMAD_SERVER, NOMAD_TABLE, startNomad } from './lib/nomad.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { api, asOperator, NO_NOMAD, NOMAD_TABLE } from './lib/nomad.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 
 test('migrations, exec, jobs and companions run under Nomad', { skip: NO_SERVER || NO_NOMAD }, async (t) => {
-  const server = await bootServer(t, NOMAD_SERVER);
+  const server = await reusedServer({ nomad: true });
   await mkdir(server.path(SOURCE), { recursive: true });
-  await startNomad(server);
   await runManagedTasks(t, server, {
     ...PACKAGED,
     mount: 'storage',

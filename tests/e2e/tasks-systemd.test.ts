@@ -2,12 +2,13 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { test } from 'node:test';
 import { PACKAGED, runManagedTasks, SOURCE } from './lib/managed-tasks.ts';
-import { bootServer, NO_SERVER } from './lib/server.ts';
+import { reusedServer } from './lib/reused-server.ts';
+import { NO_SERVER } from './lib/server.ts';
 
 const skip = NO_SERVER || (!existsSync('/usr/bin/bwrap') && 'bwrap is not installed');
 
 test('migrations, exec, jobs and companions run as units of a dynamic user', { skip }, async (t) => {
-  const server = await bootServer(t, { network: 'own' });
+  const server = await reusedServer();
   await mkdir(server.path(SOURCE), { recursive: true });
   await runManagedTasks(t, server, {
     ...PACKAGED,
