@@ -67,6 +67,10 @@ async function measure(name: string, benchmark: Benchmark): Promise<void> {
   const result = await resultOf(name, benchmark, { quick: values.quick, note });
   if (interrupted) return;
   console.log(values.json ? JSON.stringify(result) : `\n## ${name}\n\n${tablesOf(result)}\n`);
+  for (const { holds, says } of result.claims ?? []) {
+    note(`${holds ? 'holds ' : 'BROKEN'}  ${says}`);
+    if (!holds) process.exitCode = 1;
+  }
   if (!values.write) return;
   const inPage = publish(join(import.meta.dirname, '..'), result);
   note(`wrote bench/results/${name}.json${inPage ? ' and its part of docs/contributing/benchmarks.md' : ''}`);

@@ -17,8 +17,11 @@ export const proof: Proof = {
       const run = { quick, note: (text: string) => note(`${name}: ${text}`) };
       results.set(name, await withScope(async (scope) => runScenario(scope, await open(scope), run)));
     }
-    const sum = (figure: Exclude<keyof Result, 'claims'>): number =>
+    const sum = (figure: Exclude<keyof Result, 'claims' | 'deployments'>): number =>
       [...results.values()].reduce((all, result) => all + result[figure], 0);
+    const ofDeployments = [...results].flatMap(([name, { deployments }]) =>
+      Object.entries(deployments).map(([figure, value]) => [`${name}.${figure}`, value] as const),
+    );
     return {
       figures: {
         places: [...results.keys()],
@@ -26,6 +29,7 @@ export const proof: Proof = {
         failed: sum('failed'),
         lost: sum('lost'),
         turnedAwayInRestore: sum('turnedAway'),
+        ...Object.fromEntries(ofDeployments),
       },
       claims: [...results].flatMap(([name, { claims, failed, lost }]) =>
         [

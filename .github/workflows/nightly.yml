@@ -29,3 +29,6 @@ jobs:
       - name: Trust the checkout, which another user owns
         run: git config --system --add safe.directory '*'
       - run: npm run verify -- --all --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - name: Check the limits on memory, wake-ups, forks and syncs
+        if: ${{ !cancelled() && matrix.shard == 1 }}
+        run: npm run bench -- footprint idle own-share --quick

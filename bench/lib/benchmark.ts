@@ -1,3 +1,5 @@
+import type { Claim } from '../../proofs/lib/proof.ts';
+
 /** One thing measured of one contender. Less is better, unless the name says otherwise. */
 export interface Figure {
   /** Figures of one name are compared with the first of them, and share a plot. */
@@ -22,6 +24,8 @@ export interface Outcome {
    * docs/contributing/benchmarks.md.
    */
   readonly conditions: readonly string[];
+  /** Limits on the figures. If one is broken, the run prints its result and fails. */
+  readonly claims?: readonly Claim[];
 }
 
 export interface Run {

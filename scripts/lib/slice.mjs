@@ -13,12 +13,12 @@ import { STARTS_NODES } from './suites.mjs';
  */
 export const COVERED_BY = {
   agent: 'agent machine hub',
-  attendant: 'attended gated wrapped start idle',
+  attendant: 'attended gated wrapped start',
   authority: 'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts',
   cli: 'manual init your guides setup adopt upgrade remote ci install everywhere bare tutorial',
   client: 'remote ci libraries',
-  daemon: 'acme telemetry tenants notices backup restored gone page profile own footprint',
-  drivers: 'systemd podman containers nomad haproxy nginx hostile secrets copy static shared reboot web',
+  daemon: 'acme telemetry tenants notices backup restored gone page profile own',
+  drivers: 'systemd everywhere containers nomad haproxy nginx hostile secrets copy static shared reboot web',
   host: 'machine agent deploy backup migrations systemd containers everywhere',
   init: 'init your guides',
   install: 'setup adopt upgrade install init',

@@ -34,7 +34,7 @@ export interface Stage {
   /** Commits a change, so that the next deployment has something to build. */
   change(): Promise<void>;
   /** `idunn up ghostlight`, whatever its outcome. */
-  up(): Promise<Deployment>;
+  up(this: void): Promise<Deployment>;
 }
 
 export async function setStage(scope: Pick<Scope, 'after'>, drivers: Drivers = {}): Promise<Stage> {

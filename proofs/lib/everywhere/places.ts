@@ -4,8 +4,10 @@ import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { makeNetwork } from '../../../tests/e2e/lib/network.ts';
 import { bootServer, type Server } from '../../../tests/e2e/lib/server.ts';
 import { NODE } from '../../../tests/e2e/lib/set-up.ts';
+import { until } from '../../../tests/e2e/lib/until.ts';
 import { inContainers } from '../drivers/containers.ts';
-import { BINDING, setStage } from '../drivers/stage.ts';
+import { BINDING, type Stage, setStage } from '../drivers/stage.ts';
+import { type Claim, claim } from '../proof.ts';
 
 /** Where ghostlight runs. It is bound there, and not deployed yet. */
 export interface Place {
@@ -13,6 +15,9 @@ export interface Place {
   readonly home: Server;
   /** The server that runs the service and its route. */
   readonly host: Server;
+  readonly up: Stage['up'];
+  /** What must hold in this place alone, at the end. */
+  readonly lastClaim?: () => Promise<Claim>;
   /** The control group of a process that runs in this place. */
   readonly group: RegExp;
   /** The Node that `idunn exec` finds. */
@@ -31,21 +36,31 @@ const POWERS = ['route', 'secrets', 'backups', 'restore', 'migrations', 'exec'];
 
 export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> = {
   async process(scope) {
-    const { server } = await setStage(scope);
-    return { ...PACKAGED, home: server, host: server, group: /\/idunn-main\.(?:service|scope)\// };
+    const { server, up } = await setStage(scope);
+    return { ...PACKAGED, home: server, host: server, up, group: /\/idunn-main\.(?:service|scope)\// };
   },
   async systemd(scope) {
-    const { server } = await setStage(scope, { tables: { workload: 'driver = "systemd"' } });
-    return { ...PACKAGED, home: server, host: server, group: /\/idunn-main-act[^/]*\.service/ };
+    const { server, up } = await setStage(scope, { tables: { workload: 'driver = "systemd"' } });
+    return { ...PACKAGED, home: server, host: server, up, group: /\/idunn-main-act[^/]*\.service/ };
   },
   async container(scope) {
-    const { server } = await setStage(scope, (await inContainers(scope)).drivers);
+    const { drivers, environment } = await inContainers(scope);
+    const { server, up } = await setStage(scope, drivers);
     return {
       home: server,
       host: server,
+      up,
       group: /libpod/,
       node: process.execPath,
       program: (path, args) => `args = ["${process.execPath}", "{artifact:server}/${path}", ${args}]`,
+      async lastClaim() {
+        // The last incumbent may still drain.
+        const left = await until(
+          () => server.sh('podman ps --all --format "{{.State}} {{.Names}}"', { environment }),
+          (text) => text.split('\n').length <= 2,
+        );
+        return claim('Podman holds one container, which runs', /^(?:Up|running).* idunn-/.test(left));
+      },
     };
   },
   /** Two servers that share only a network and the repository. The agent runs as a user unit of an ordinary user. */
@@ -55,7 +70,7 @@ export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> 
     const repositories = await mkdtemp('/tmp/isrc-');
     scope.after(() => rm(repositories, { recursive: true, force: true }));
     const volumes = { '/opt/src': repositories };
-    const [{ server: home }, host] = await Promise.all([
+    const [{ server: home, up }, host] = await Promise.all([
       setStage(scope, {
         server: { network: () => homeCable.connect(), volumes },
         prepare: async (server) => void (await server.sh('chmod a+rx /opt/src')),
@@ -70,7 +85,7 @@ export const PLACES: Readonly<Record<string, (scope: Scope) => Promise<Place>>> 
       .replace('"bubblewrap"', '"host-native"')
       .replaceAll(/^(?:alternate_)?user = .*\n/gm, '');
     await writeFile(home.path(BINDING), binding);
-    return { ...PACKAGED, home, host, group: /\/idunn-main\.raven\.(?:service|scope)\// };
+    return { ...PACKAGED, home, host, up, group: /\/idunn-main\.raven\.(?:service|scope)\// };
   },
 };
 

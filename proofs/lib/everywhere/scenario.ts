@@ -1,13 +1,16 @@
 import type { Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { PORT } from '../drivers/stage.ts';
+import { deployUnderLoad } from '../drivers/under-load.ts';
 import { startWriters } from '../drivers/writers.ts';
 import { judge } from '../judge.ts';
-import { type Claim, claim, type ProofRun } from '../proof.ts';
+import { type Claim, claim, type Figures, type ProofRun } from '../proof.ts';
 import type { Place } from './places.ts';
 import { MARK, Service, type Serving, STATE_ROOT, TARGET } from './service.ts';
 
 export interface Result {
   readonly claims: readonly Claim[];
+  /** Of the deployments with which the scenario begins. The counts below are of the steps after them. */
+  readonly deployments: Figures;
   readonly acked: number;
   /** Requests that failed on their first try, apart from `turnedAway`. */
   readonly failed: number;
@@ -22,14 +25,15 @@ interface Backup {
 }
 
 const [FIRST, SECOND] = ['first-secret-word', 'second-secret-word'];
-/** The first deployment, the second, the new secret, the migration, one more deployment and its rollback. */
-const EPOCHS_BEFORE_RESTORE = 6;
+/** The new secret, the migration, one more deployment and its rollback. */
+const EPOCHS_OF_STEPS = 4;
 
 /** The same commands for every place. After each, the service itself says what it runs and what it reads. */
 export async function runScenario(scope: Scope, place: Place, { quick, note }: ProofRun): Promise<Result> {
   const service = new Service(place);
   const idunn = (...words: readonly string[]) => service.idunn(words);
   const [clients, writesBetween] = quick ? [5, 20] : [20, 500];
+  const rounds = quick ? 1 : 20;
   const write = (name: string) => startWriters(scope, place.host, { port: PORT, clients, restMs: 100, name });
   const claims: Claim[] = [];
   const holds = (says: string, ...all: readonly boolean[]): void => {
@@ -39,7 +43,9 @@ export async function runScenario(scope: Scope, place: Place, { quick, note }: P
 
   await service.prepare();
   await service.idunn(['secret', 'set', TARGET, 'WORD'], FIRST);
-  await idunn('up', TARGET);
+  const stage = { server: place.host, up: place.up, change: async () => void (await service.change()) };
+  const underLoad = await deployUnderLoad(scope, stage, { quick, note }, rounds);
+  claims.push(...underLoad.claims.map((one) => claim(`deploy: ${one.says}`, one.holds)));
   const groups = await service.groups();
   note(`control groups: ${groups.join(', ')}`);
   holds('the service runs in this place', groups.length > 0, ...groups.map((group) => place.group.test(group)));
@@ -52,9 +58,8 @@ export async function runScenario(scope: Scope, place: Place, { quick, note }: P
     return service.serving();
   };
 
-  const second = await service.change();
-  const deployed = await after(idunn('up', TARGET));
-  holds('deploy: the new commit serves, with the stored secret', deployed.revision === second, deployed.word === FIRST);
+  const [second, deployed] = [await service.newest(), await service.serving()];
+  holds('deploy: the new commit serves, with the stored secret', runs(deployed, second), deployed.word === FIRST);
 
   const rotated = await after(service.idunn(['secret', 'rotate', TARGET, 'WORD'], SECOND));
   holds('secret: the service has the new value', rotated.word === SECOND);
@@ -78,11 +83,22 @@ export async function runScenario(scope: Scope, place: Place, { quick, note }: P
   const worked = await after(idunn('job', 'run', TARGET, 'mark'));
   holds('job: it ran once on the state', hasMarks(worked, 'migration', 'exec', 'job'));
 
-  const fourth = await service.change();
-  const [forward, back] = [await after(idunn('up', TARGET)), await after(idunn('rollback', TARGET))];
-  holds('roll back: the commit before serves again', forward.revision === fourth, back.revision === third);
+  const older = await service.newest();
+  await service.change();
+  const newer = await service.newest();
+  const asMeant = [runs(await after(idunn('up', TARGET)), newer)];
+  await service.removeRepository();
+  let back = await after(idunn('rollback', TARGET));
+  holds('roll back: the commit before serves again, without the repository', runs(back, older));
+  for (let round = 0; round < rounds; round++) {
+    const forward = await after(idunn('rollback', TARGET, '--to', newer.revision));
+    back = await after(idunn('rollback', TARGET));
+    asMeant.push(runs(forward, newer), runs(back, older));
+  }
+  holds('forward and back: the file that runs has the digest of the commit that was meant', ...asMeant);
   const before = await writers.stop();
-  holds('each of these processes wrote under its own epoch', before.verdict.epochs === EPOCHS_BEFORE_RESTORE);
+  const epochs = 1 + rounds + EPOCHS_OF_STEPS + 2 * rounds;
+  holds('each of these processes wrote under its own epoch', before.verdict.epochs === epochs);
 
   writers = write('during');
   await writers.moreAcked(writesBetween);
@@ -110,6 +126,7 @@ export async function runScenario(scope: Scope, place: Place, { quick, note }: P
     'no write was doubled, the hash chain is intact, and epochs only rise',
     ...[ofBackup, whole].map(({ doubled, chainIntact, epochsRise }) => doubled === 0 && chainIntact && epochsRise),
   );
+  if (place.lastClaim !== undefined) claims.push(await place.lastClaim());
 
   const reports = [before, during, last].map(({ report }) => report);
   const isTurnedAway = (failure: string): boolean => /^\S+ \S+ 503 /.test(failure);
@@ -122,12 +139,16 @@ export async function runScenario(scope: Scope, place: Place, { quick, note }: P
   for (const failure of failures.slice(0, 5)) note(`failed: ${failure}`);
   return {
     claims,
+    deployments: underLoad.figures,
     acked: reports.flatMap(({ acked }) => acked).length,
     failed: failures.length,
     lost: ofBackup.lost + whole.lost,
     turnedAway: during.report.failures.filter(isTurnedAway).length,
   };
 }
+
+const runs = (serving: Serving, { revision, digest }: Pick<Serving, 'revision' | 'digest'>): boolean =>
+  serving.revision === revision && serving.digest === digest;
 
 /** Exactly these programs have written, in this order, and each had the secret. */
 const hasMarks = ({ marks }: Serving, ...names: readonly string[]): boolean =>

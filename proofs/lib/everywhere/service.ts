@@ -1,4 +1,5 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BINDING, PORT, REPOSITORY } from '../drivers/stage.ts';
 import type { Place } from './places.ts';
@@ -15,8 +16,9 @@ console.log('read ' + database.prepare('SELECT count(*) AS events FROM events').
 database.prepare('INSERT INTO marks VALUES (?)').run(name + ' ' + process.env.WORD);
 `;
 
-/** What the changed `/version` says: the secret that the service has, and the marks that it reads in its state. */
+/** What the changed `/version` says: the service's secret, the digest of its file, and the marks that it reads in its state. */
 const REPORT = `word: process.env.WORD,
+    digest: process.getBuiltinModule('node:crypto').hash('sha256', readFileSync(import.meta.filename)),
     marks: idunn.store('journal').read((database) =>
       database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'marks'").get() === undefined
         ? []
@@ -25,6 +27,7 @@ const REPORT = `word: process.env.WORD,
 export interface Serving {
   readonly revision: string;
   readonly epoch: number;
+  readonly digest: string;
   readonly word: string;
   readonly marks: readonly string[];
 }
@@ -63,6 +66,19 @@ export class Service {
       'src/main.js': next,
       [RECIPE]: (text) => `${next(text)}\n[[migration]]\nfrom = ["ghostlight/1"]\n${this.#mark('migration')}\n`,
     });
+  }
+
+  /** The newest commit, and the digest of its entry file. Idunn's records have no part in either (F19). */
+  async newest(): Promise<Pick<Serving, 'revision' | 'digest'>> {
+    const { home } = this.#place;
+    const revision = (await home.sh('git rev-parse HEAD', { directory: REPOSITORY })).trim();
+    return { revision, digest: hash('sha256', await readFile(home.path(join(REPOSITORY, 'src/main.js')))) };
+  }
+
+  /** From now on Idunn has only its releases. */
+  async removeRepository(): Promise<void> {
+    const path = this.#place.home.path(REPOSITORY);
+    await rename(path, `${path}.away`);
   }
 
   /** Runs `idunn` on the daemon's server; rejects unless it succeeds. */

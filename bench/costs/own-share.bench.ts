@@ -1,8 +1,9 @@
-import { type Fleet, makeFleet } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
-import { claim, type Proof, round, spread } from './lib/proof.ts';
-import { withScope } from './lib/stage.ts';
-import { callsOf, countSyscalls, NO_STRACE } from './lib/syscalls.ts';
+import { claim, spread } from '../../proofs/lib/proof.ts';
+import { withScope } from '../../proofs/lib/stage.ts';
+import { type Fleet, makeFleet } from '../../tests/e2e/lib/fleet.ts';
+import { NO_RELEASE, RELEASE, runByRelease } from '../../tests/e2e/lib/released.ts';
+import type { Benchmark } from '../lib/benchmark.ts';
+import { callsOf, countSyscalls, NO_STRACE } from './syscalls.ts';
 
 /** Deployments before the measured ones: a daemon that has just started compiles its own code first. */
 const COLD = 4;
@@ -12,10 +13,10 @@ const TRACED = 3;
 /** What the daemon does for one `up` of ghostlight; docs/contributing/benchmarks.md says what they are for. */
 const MOST = { forks: 7, syncs: 100 };
 
-export const proof: Proof = {
-  name: 'own-share',
-  promise: `Idunn's own share of \`up\` is under ${AIM_MS} ms; ${RELEASE} is measured beside it.`,
-  skip: NO_RELEASE || NO_STRACE,
+export const benchmark: Benchmark = {
+  about: 'Idunn’s own share of an up, with its forks and syncs, beside the first release',
+  onRequest: true,
+  prepare: () => NO_RELEASE || NO_STRACE || undefined,
   run: ({ quick }) =>
     withScope(async (scope) => {
       const deploys = quick ? 10 : 40;
@@ -27,27 +28,27 @@ export const proof: Proof = {
       // In turns, so that whatever else the machine does weighs on both.
       for (let turn = 0; turn < COLD + deploys; turn++)
         turns.push({ now: await deploy(ours, turn), before: await deploy(released, turn) });
-      const of = (side: 'now' | 'before', time: keyof Times) =>
-        spread(turns.slice(COLD).map((turn) => turn[side][time]));
-      const ownMs = of('now', 'ownMs');
+      const warm = turns.slice(COLD);
+      const compared = (name: string, time: keyof Times, some = warm) => [
+        { name, of: 'Idunn', unit: 'ms', samples: some.map(({ now }) => now[time]) },
+        { name, of: RELEASE, unit: 'ms', samples: some.map(({ before }) => before[time]) },
+      ];
+      const ownMs = spread(warm.map(({ now }) => now.ownMs));
       const traces = [];
       for (let turn = 0; turn < TRACED; turn++)
         traces.push(await countSyscalls([daemon], () => deploy(ours, COLD + deploys + turn)));
       const forks = spread(traces.map((calls) => callsOf(calls, /^(?:clone|v?fork)$/))).p50;
       const syncs = spread(traces.map((calls) => callsOf(calls, /^(?:f(?:data)?sync|syncfs|sync)$/))).p50;
       return {
-        figures: {
-          deploys,
-          ownMs,
-          forks,
-          syncs,
-          coldOwnMs: spread(turns.slice(1, COLD).map(({ now }) => now.ownMs)),
-          durationMs: of('now', 'durationMs'),
-          commandMs: of('now', 'commandMs'),
-          releasedOwnMs: of('before', 'ownMs'),
-          ownRatio: round(ownMs.p50 / of('before', 'ownMs').p50),
-          commandRatio: round(of('now', 'commandMs').p50 / of('before', 'commandMs').p50),
-        },
+        figures: [
+          ...compared('own share', 'ownMs'),
+          ...compared('own share of a new daemon', 'ownMs', turns.slice(1, COLD)),
+          ...compared('deployment', 'durationMs'),
+          ...compared('command', 'commandMs'),
+          { name: 'forks', of: 'Idunn', unit: 'calls', samples: [forks] },
+          { name: 'syncs', of: 'Idunn', unit: 'calls', samples: [syncs] },
+        ],
+        conditions: [`Both versions deployed ghostlight ${deploys} times, in turns.`],
         claims: [
           claim(`the daemon forks at most ${MOST.forks} times (${forks})`, forks > 0 && forks <= MOST.forks),
           claim(`the daemon syncs at most ${MOST.syncs} times (${syncs})`, syncs > 0 && syncs <= MOST.syncs),

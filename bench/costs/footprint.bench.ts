@@ -1,19 +1,20 @@
-import type { Fleet } from '../tests/e2e/lib/fleet.ts';
-import { NO_RELEASE, runByRelease } from '../tests/e2e/lib/released.ts';
-import { addCrowd } from './lib/crowd.ts';
-import { type Footprint, footprint } from './lib/memory.ts';
-import { claim, type Proof, round } from './lib/proof.ts';
-import { addSleepers } from './lib/sleepers.ts';
-import { withFleet } from './lib/stage.ts';
+import { type Footprint, footprint } from '../../proofs/lib/memory.ts';
+import { claim } from '../../proofs/lib/proof.ts';
+import { addSleepers } from '../../proofs/lib/sleepers.ts';
+import { withFleet } from '../../proofs/lib/stage.ts';
+import type { Fleet } from '../../tests/e2e/lib/fleet.ts';
+import { NO_RELEASE, RELEASE, runByRelease } from '../../tests/e2e/lib/released.ts';
+import type { Benchmark, Figure } from '../lib/benchmark.ts';
+import { addCrowd } from './crowd.ts';
 
 const TARGETS = 100;
 /** Commands under way at once; the queue of each target is its own. */
 const AT_ONCE = 4;
 
-export const proof: Proof = {
-  name: 'footprint',
-  promise: 'Daemon, router, observer and attendant stay small, with one service of each kind and with 100 targets.',
-  skip: NO_RELEASE,
+export const benchmark: Benchmark = {
+  about: 'memory of daemon, router, observer and attendant, with 2 targets and with 100',
+  onRequest: true,
+  prepare: () => NO_RELEASE || undefined,
   run: ({ quick, note }) =>
     withFleet(async (fleet) => {
       const targets = quick ? 20 : TARGETS;
@@ -34,14 +35,13 @@ export const proof: Proof = {
       note(`with ${targets} targets: ${JSON.stringify(many)} MiB`);
       const whole = Object.values(many).reduce((sum, each) => sum + each, -many.together);
       return {
-        figures: {
-          targets,
-          admitted,
-          rssMbWithOne: one,
-          rssMb: many,
-          releasedRssMbWithOne: released,
-          ratio: round(one.together / released.together),
-        },
+        figures: [
+          ...figuresOf('Idunn', 2, one),
+          ...figuresOf(RELEASE, 2, released),
+          ...figuresOf('Idunn', targets, many),
+        ],
+        axis: 'targets',
+        conditions: ['Each figure is a resident size. `together` counts the shared pages of Node once.'],
         claims: [
           claim(`all ${targets} targets were admitted`, admitted === targets),
           claim('the four programs together stay under 600 MiB', whole < 600),
@@ -49,6 +49,9 @@ export const proof: Proof = {
       };
     }),
 };
+
+const figuresOf = (of: string, size: number, memory: Footprint): readonly Figure[] =>
+  Object.entries(memory).map(([name, used]) => ({ name, of, unit: 'MiB', size, samples: [used] }));
 
 /** Right after the first deployment of a service that embeds Idunn, and of one that is attended. */
 async function smallest(fleet: Fleet, note: (text: string) => void): Promise<Footprint> {
