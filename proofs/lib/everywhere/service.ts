@@ -16,7 +16,7 @@ console.log('read ' + database.prepare('SELECT count(*) AS events FROM events').
 database.prepare('INSERT INTO marks VALUES (?)').run(name + ' ' + process.env.WORD);
 `;
 
-/** What the changed `/version` says: the service's secret, the digest of its file, and the marks that it reads in its state. */
+/** What the changed `/version` says: the service's secret, the digest of its file, and the marks in its state. */
 const REPORT = `word: process.env.WORD,
     digest: process.getBuiltinModule('node:crypto').hash('sha256', readFileSync(import.meta.filename)),
     marks: idunn.store('journal').read((database) =>

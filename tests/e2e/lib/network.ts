@@ -43,7 +43,7 @@ export async function makeNetwork(scope: Pick<Scope, 'after'>): Promise<Network>
   const client = `idunn${id}`;
   await ip(null, [
     `link add ${client} type veth peer name client netns ${hub.pid}`,
-    // Routes stand in for an address. Chromium, in a test beside this one, cancels its requests when an address changes.
+    // Routes stand in for an address. Chromium, in another test, cancels its requests when an address changes.
     ...(existsSync('/proc/sys/net/ipv6') ? [`link set ${client} addrgenmode none`] : []),
     `link set ${client} up`,
     `route add local ${at(2)} dev ${client}`,
