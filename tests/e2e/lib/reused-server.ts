@@ -9,7 +9,7 @@ const END_UNITS = `for pattern in idunn-main.service agent.service 'idunn-*' 'we
   systemctl list-units --plain --no-legend "$pattern" | cut -d ' ' -f 1 | xargs -r systemctl stop || true
 done`;
 const REMOVE_FILES = `rm -rf {/etc,/run,/var/lib,/var/log,/var/cache}/idunn {/etc,/var/lib}/postgresql/*/test
-rm -rf /etc/systemd/system/{,*.wants/}idunn-* /opt/src /opt/agent /srv/{shop,orders,open,raven} /root/offsite.key
+rm -rf /etc/systemd/system/{,*.wants/}idunn-* /opt/{src,agent,shop-mail} /srv/{shop,orders,open,raven} /root/offsite.key
 cp -p /root/accounts/${ACCOUNTS} /etc
 systemctl daemon-reload; systemctl reset-failed; journalctl --quiet --rotate --vacuum-files=1`;
 
