@@ -1,6 +1,7 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
+import { installGuestTools } from './lib/guest-tools.mjs';
 import { OWN_NODE } from './lib/own-node.mjs';
 import {
   installDependencies,
@@ -26,6 +27,7 @@ installDependencies();
 installRegionTools();
 if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
+if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
 if (words.includes('postgres-fence') || words.includes('undo') || words.includes('--all')) installPostgres();
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);

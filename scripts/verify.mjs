@@ -18,6 +18,7 @@ import {
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
 import { noteTiming, readDurations } from './lib/durations.mjs';
+import { installGuestTools } from './lib/guest-tools.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
 import {
@@ -133,6 +134,7 @@ async function verify() {
     if (all || ci || suites.length > 0) {
       installCompose();
       installGitea();
+      installGuestTools();
       installMoto();
       installNomad();
       installPostgres();

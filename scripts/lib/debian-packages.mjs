@@ -90,6 +90,8 @@ export const DEBIAN_PACKAGES = [
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
   { package: 'debootstrap', program: 'debootstrap', because: 'Idunn is installed on a bare Debian' },
+  { package: 'e2fsprogs', program: 'mkfs.ext4', because: 'a guest with AppArmor has a disk' },
+  { package: 'kmod', program: 'insmod', because: 'that guest loads its kernel’s modules' },
   { package: 'sudo', program: 'sudo', because: 'an ordinary user sets a server up' },
   { package: 'libpam-systemd', program: 'loginctl', because: 'a user of a booted server has a systemd of its own' },
   { package: 'python3-pip', program: '/usr/bin/pip', because: 'a published app is installed from PyPI' },
