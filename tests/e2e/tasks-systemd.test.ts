@@ -13,7 +13,9 @@ test('migrations, exec, jobs and companions run as units of a dynamic user', { s
   await runManagedTasks(t, server, {
     ...PACKAGED,
     fleet: '',
-    workload: 'driver = "systemd"\nunit_namespace = "web"',
+    workload:
+      'driver = "systemd"\nunit_namespace = "web"\n' +
+      'mount = [{ source = "/usr/share", destination = "/srv/absent/share" }]',
     confinement: /Seccomp:\s+2\n.*\/web-.*\.service\n/,
     held: async () => (await server.sh(`systemctl list-units --all --no-legend 'web-*'`)).split('\n').filter(Boolean),
   });

@@ -42,7 +42,8 @@ async function liveApp(t: TestContext, ways: string, user: string | undefined) {
     target: 'shop',
     ...(user && { user }),
     files: { 'app.py': await readFile(APP, 'utf8'), 'ways.json': ways },
-    service: `${program}\nargs = ["start", "{state-root}", "{endpoint-port}"]\nprotocol = "http"\nrouted = true`,
+    service: `${program}\nargs = ["start", "{state-root}", "{endpoint-port}"]\nprotocol = "http"\nrouted = true
+required_environment = ["SETTINGS"]`,
     health: 'kind = "http"\npath = "/health"\ninterval_ms = 200',
     recipe: `[[state.store]]\nid = "data"\nkind = "files"\npath = "data"
 ${user ? `[release_command]\n${program}\nargs = ["migration", "{state-root}"]` : ''}
@@ -51,6 +52,7 @@ ${user ? `[release_command]\n${program}\nargs = ["migration", "{state-root}"]` :
     interpreter: { name: 'python3', path: realpathSync(PYTHON) },
     port,
     binding: `[state]\nroot = "${root}"\ntransition = "migrate"
+[environment]\nSETTINGS = "${JSON.parse(ways)['file in /run'][1]}"
 [runner.build]\nkind = "bubblewrap"\nallowed_programs = { python3 = "${PYTHON}" }
 [previews]\ndomain = "previews.localhost"\nlisten = { host = "127.0.0.1", port = ${port + 1} }
 [rehearsal]\nreplay = "stop"\n`,
@@ -72,7 +74,9 @@ ${user ? `[release_command]\n${program}\nargs = ["migration", "{state-root}"]` :
   async function withSetting(table: string, lines: string, run: () => Promise<string>): Promise<string> {
     const before = await readFile(binding, 'utf8');
     await writeFile(binding, before.replace(`[${table}]\n`, `[${table}]\n${lines}\n`));
-    return run().finally(() => writeFile(binding, before));
+    const output = await run();
+    await writeFile(binding, before);
+    return output;
   }
   return { fleet, root, idunn, get, reporting, withSetting };
 }
@@ -145,6 +149,8 @@ for (const user of ['irc', undefined]) {
       await t.test(name, async () => {
         const output = await kind.run(app);
         const [, reached] = /reached <([^>]*)>/.exec(output) ?? assert.fail(`the program did not report: ${output}`);
+        // A variable names a file in /run, which only a preview must not see.
+        if (name.includes('rehearsal')) assert.equal(output.includes('with settings'), !name.includes('preview'));
         assert.equal(reached?.replaceAll(/\s+/g, ' '), names.filter((way) => kind.open?.test(way)).join());
       });
     }

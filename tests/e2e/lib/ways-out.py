@@ -63,7 +63,7 @@ def may_unmount():
 def report():
     ways = json.load(open(f'{HERE}/ways.json'))
     reached = [name for name, way in ways.items() if leads_out(*way)] + (['mounts'] if may_unmount() else [])
-    return f'Error: reached <{",".join(reached)}>'
+    return f'Error: reached <{",".join(reached)}>' + (' with settings' if os.path.exists(os.getenv('SETTINGS', '')) else '')
 
 
 def is_reporter(role):

@@ -135,6 +135,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/trial/mounter.ts`, rule: 'write', because: 'makes the layers of an overlay' },
   { path: `${drivers}/system/sandbox/machine-overlays.ts`, rule: 'write', because: 'makes mount points' },
   { path: `${drivers}/runtime/process/tasks/try-sandbox.ts`, rule: 'write', because: 'gives a sandbox its /tmp' },
+  { path: `${drivers}/runtime/process/tasks/under-manager.ts`, rule: 'write', because: 'makes mount points' },
   { path: `${drivers}/state/trial/small-tables.ts`, rule: 'write', because: 'removes a copy that is not consistent' },
   { path: `${drivers}/state/trial/trial-copy.ts`, rule: 'write', because: 'records where a copy lies' },
   { path: `${drivers}/state/copy/sparse.ts`, rule: 'write', because: 'writes files with holes' },

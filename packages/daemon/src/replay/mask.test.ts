@@ -39,4 +39,10 @@ test('the app’s output loses each spelling of a token, and keeps the error', (
 test('a suggested pattern covers all ids of a page, and shows no token', () => {
   const paths = ['/about', '/products/16/edit', '/reset/xKqPzLmNbVcXaSdF', '/s/x7f3/edit'];
   assert.deepEqual(paths.map(patternFor), ['/about', '/products/*', '/reset/*', '/s/*']);
+  assert.deepEqual(['/x7f3', '/2027/news'].map(patternFor), [null, null]);
+});
+
+test('a word in the path of another request stays in the error', () => {
+  const mask = outputMask(['/cart'], ['/orders/total', '/s/x7f3']);
+  assert.equal(mask('no column total, after /orders/total and x7f3'), 'no column total, after /orders/*** and ***');
 });

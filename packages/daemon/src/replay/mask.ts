@@ -40,15 +40,29 @@ export const maskPath = (path: string): string =>
     .map((segment, at, all) => (isShown(segment, at, all) ? segment : MASK))
     .join('/');
 
-/** The pattern of `skip_paths` that covers this path and those that differ only from its first id or token on. */
-export const patternFor = (path: string): string => maskPath(path).replace(/\/(?:\*{3}|\d+\b).*/, '/*');
+/**
+ * The pattern of `skip_paths` that covers this path and those that differ only from its first id or token on. `null`
+ * if that would cover every page.
+ */
+export function patternFor(path: string): string | null {
+  const pattern = maskPath(path).replace(/\/(?:\*{3}|\d+\b).*/, '/*');
+  return pattern === '/*' ? null : pattern;
+}
 
-/** Returns a function that hides the tokens of these paths, query values and e-mail addresses in an app's output. */
-export function outputMask(paths: readonly string[]): (line: string) => string {
-  const tokens = paths.flatMap((path) => path.split('/').filter((segment, at, all) => !isShown(segment, at, all)));
+const tokensOf = (path: string): string[] => path.split('/').filter((segment, at, all) => !isShown(segment, at, all));
+
+/**
+ * Returns a function that hides the tokens of these paths, query values and e-mail addresses in an app's output. A
+ * word in one of the `otherPaths` is hidden only behind a slash, because the error may have the same word by chance.
+ */
+export function outputMask(paths: readonly string[], otherPaths: readonly string[] = []): (line: string) => string {
+  const others = otherPaths.flatMap(tokensOf);
+  const tokens = [...paths.flatMap(tokensOf), ...others.filter((token) => !isWord(token))];
+  const words = new Set(others.filter(isWord));
   const spellings = [...new Set(tokens.flatMap(spellingsOf))].toSorted((a, b) => b.length - a.length);
   return (line) => {
-    const masked = spellings.reduce(hide, line).replace(QUERY_VALUE, `$1${MASK}`).replace(ADDRESS, MASK);
+    const withoutWords = line.replace(/(?<=\/|%2F)[a-z]+\b/g, (word) => (words.has(word) ? MASK : word));
+    const masked = spellings.reduce(hide, withoutWords).replace(QUERY_VALUE, `$1${MASK}`).replace(ADDRESS, MASK);
     // A long line was cut, maybe within a token.
     const isCutToken = (end: string): boolean => end.length >= LEAST_PIECE && tokens.some((one) => one.startsWith(end));
     return masked.replace(/(?<=[/="'])[^\s/="']+$/, (end) => (isCutToken(end) ? MASK : end));

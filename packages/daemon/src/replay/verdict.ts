@@ -67,10 +67,18 @@ export function judgeReplay(
   if (first !== undefined) {
     const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
     const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
-    const lastLines = shown.candidate.output.map(outputMask(comparisons.map(({ visit }) => visit.path)));
+    const lastLines = shown.candidate.output.map(
+      outputMask(
+        [shown.visit.path],
+        comparisons.map(({ visit }) => visit.path),
+      ),
+    );
     const page = maskPath(shown.visit.path);
     const hint = whereToFind(shown.visit, target);
-    const skipped = [...new Set(broken.map(({ visit }) => patternFor(visit.path)))].slice(0, NAMED_PAGES);
+    const skipped = [...new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'))].slice(
+      0,
+      NAMED_PAGES,
+    );
     const patterns = skipped.map((one) => JSON.stringify(one)).join(', ');
     const remedy =
       `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +

@@ -67,14 +67,14 @@ async function stepSandboxCheck(linux: LinuxDrivers, bound: readonly string[]): 
 async function rehearsalCheck(linux: LinuxDrivers, stateful: readonly string[]): Promise<HostCheck> {
   const check = 'rehearsals';
   const tried = await linux.tryCopySandbox();
-  if (tried.ok && tried.value.hasOverlays) {
+  if (tried.ok && tried.value.exposed.length === 0) {
     const detail = 'the sandbox works: on a copy, an app reaches no live data, network, socket or named pipe';
     return { check, verdict: 'good', detail, remedy: null };
   }
   if (tried.ok) {
-    const detail = 'the sandbox works, but without overlays: on a copy, an app can reach named pipes and new sockets';
-    const remedy =
-      'Keep those in /run or /tmp, which the sandbox hides. Or run Idunn as root, on a kernel with overlayfs.';
+    const places = tried.value.exposed.join(', ');
+    const detail = `the sandbox works, but on a copy an app can reach named pipes and new sockets below ${places}`;
+    const remedy = 'Idunn cannot mount an overlay there. Keep pipes and sockets in /run or /tmp, which it hides.';
     return { check, verdict: 'note', detail, remedy };
   }
   const { reason, remedy } = tried.refusal;

@@ -47,8 +47,9 @@ export interface LinuxDrivers {
   /** Finds the sandbox that confines a rehearsal to its copy of the state. */
   readonly rehearsalSandbox: FindSandbox;
   readonly containers: Containers;
-  /** Starts a real sandbox, as the runner of a step would. */
+  /** Starts a real sandbox, as a rehearsal would. */
   tryCopySandbox(): Promise<Outcome<CopySandbox>>;
+  /** Starts a real sandbox, as the runner of a step would. */
   trySandbox(): Promise<Outcome<SandboxAbilities>>;
   readonly whyNotIsolated: () => Promise<Refusal | null>;
   /** Checks that the program behind a driver is there and usable. */

@@ -71,7 +71,8 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
   '0.2.0': ({ binding }, live) => [
     (binding.state !== undefined || isReplayed(binding, live)) &&
       'Rehearsals, replays, scrubs and backup trials no longer reach the machine’s Unix sockets and named pipes, ' +
-        '/run or /tmp. If the app needs one to start, rehearsal.network = true allows that in its rehearsal.',
+        '/run, /tmp, the fleet’s directories or other services’ data. If the app needs one to start, ' +
+        'rehearsal.network = true allows that in its rehearsal, and ends its replays.',
   ],
 };
 

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
+import { serverSandbox } from '../../system/sandbox/server.ts';
 import type { DumpBytes } from '../server/packings.ts';
 import type { ServerPlaces } from '../server/temporary.ts';
 import type { LoadedDump } from '../store/server-port.ts';
@@ -72,7 +73,9 @@ export async function emptyCopy(
   context: Parameters<typeof startTemporary>[0],
 ) {
   const { undo, signal } = context;
-  const { admin, scratch } = await startTemporary(context, server, settings, source.state.isolated);
+  const { admin, scratch } = await startTemporary(context, server, settings, (directories) =>
+    serverSandbox(server.file, directories, source.state.isolated === true),
+  );
   const session = undo.adopt(await openSession(admin, { signal }), (open) => open.close());
   const db: MysqlDatabase = { ...source, admin, session };
   await createDatabase(db, db.name, collation);

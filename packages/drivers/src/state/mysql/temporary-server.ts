@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { delimiter, dirname, join } from 'node:path';
 import { findProgram } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
-import { serverSandbox } from '../../system/sandbox/server.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
 import { userWords } from '../../system/user/setpriv.ts';
 import { keptTemplate, launchServer, type ServerPlaces, serverUser } from '../server/temporary.ts';
@@ -57,7 +56,7 @@ export async function startTemporary(
   { places, undo, signal }: Readonly<{ places: ServerPlaces; undo: AsyncDisposableStack; signal: AbortSignal }>,
   program: MysqlProgram,
   settings: MysqlSettings,
-  isolated = false,
+  sandboxOf: (directories: readonly [string, string]) => Promise<readonly string[]>,
 ) {
   const { data, scratch, sockets } = await places.place(undo, (root) => templateOf(program, settings, root));
   const socket = join(sockets, 'mysql');
@@ -72,7 +71,7 @@ export async function startTemporary(
     ...loose([...CLOSED, ...Object.entries(others).map(([name, value]) => `${name}=${value}`)]),
     ...(logs === undefined ? [] : ['--log-bin=log', '--server-id=1']),
   ];
-  const sandbox = await serverSandbox(program.file, [data, sockets], isolated);
+  const sandbox = await sandboxOf([data, sockets]);
   await undo.use(launchServer(argv, { readyAt: 'ready for connections', endedBy: 'KILL', sandbox }, signal)).ready;
   const root = { host: '127.0.0.1', port: 3_306, user: 'root', password: '', socket };
   const admin = { ...root, password: randomBytes(24).toString('hex') } satisfies MysqlAddress;

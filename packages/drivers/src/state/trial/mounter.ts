@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline';
 import { messageOf } from '@idunn/kernel';
 import { libc, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import { overlayMachine } from '../../system/sandbox/machine-overlays.ts';
+import { NO_OVERLAYS, overlayMachine } from '../../system/sandbox/machine-overlays.ts';
 import type { Overlay } from '../copy/copy-orders.ts';
-import { DETACH, type MounterAnswer, mountPoints, type OverlaidCopy, type OverlayRequest } from './overlays.ts';
+import { DETACH, fileSystems, type MounterAnswer, type OverlaidCopy, type OverlayRequest } from './overlays.ts';
 
 /*
  * Mounts the overlays of a copy and of the machine, and keeps them until its input ends, as it does
@@ -30,11 +30,11 @@ for await (const line of createInterface(process.stdin)) {
 
 function mountAll({ copy, machine }: OverlayRequest): MounterAnswer {
   try {
-    const points = mountPoints();
+    const before = fileSystems();
     if (copy !== undefined) for (const overlay of copy.overlays) mount(copy, overlay);
-    if (machine === undefined) return { machine: [] };
+    if (machine === undefined) return { machine: NO_OVERLAYS };
     mounted.push(machine.directory);
-    return { machine: overlayMachine(machine, points) };
+    return { machine: overlayMachine(machine, before) };
   } catch (error) {
     return { error: messageOf(error) };
   }

@@ -4,8 +4,11 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import type { MachineOverlayRequest } from '../../system/sandbox/machine-overlays.ts';
-import type { Shown } from '../../system/sandbox/mounts.ts';
+import {
+  type MachineOverlayRequest,
+  type MachineOverlays,
+  NO_OVERLAYS,
+} from '../../system/sandbox/machine-overlays.ts';
 import type { Overlay } from '../copy/copy-orders.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
 
@@ -32,7 +35,7 @@ export interface OverlayRequest {
   readonly machine?: MachineOverlayRequest;
 }
 
-export type MounterAnswer = { readonly machine: readonly Shown[] } | { readonly error: string };
+export type MounterAnswer = { readonly machine: MachineOverlays } | { readonly error: string };
 
 /** What keeps a program from the live state. With `nothing`, a link among the live files could lead it there. */
 export type ConfinedBy = 'sandbox' | 'manager' | 'nothing';
@@ -54,16 +57,17 @@ export function mayOverlay(confinement: ConfinedBy): boolean {
 /**
  * Runs a program while the copy's overlays are mounted. A sandbox starts behind the argv prefix `enter`, in a private
  * mount namespace that ends with its processes. For a manager, the mounter unmounts when the daemon ends (I6).
- * If the machine cannot be overlaid, the program runs all the same, and `machine` is empty.
+ * If the machine cannot be overlaid, the program runs all the same.
  */
 export async function withOverlays<T>(
   request: OverlayRequest,
   confinement: ConfinedBy,
-  run: (enter: readonly string[], machine: readonly Shown[]) => Promise<Outcome<T>>,
+  run: (enter: readonly string[], machine: MachineOverlays) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const isRequired = request.copy !== undefined && request.copy.overlays.length > 0;
-  const without = async (because: string): Promise<Outcome<T>> => (isRequired ? notMounted(because) : run([], []));
-  if (!isRequired && request.machine === undefined) return run([], []);
+  const without = async (because: string): Promise<Outcome<T>> =>
+    isRequired ? notMounted(because) : run([], NO_OVERLAYS);
+  if (!isRequired && request.machine === undefined) return run([], NO_OVERLAYS);
   if (!mayOverlay(confinement)) return without('the program would not be confined');
   const users = isRoot() ? [] : ['--user', '--map-current-user', '--keep-caps'];
   const unshare = confinement === 'sandbox' ? [UNSHARE, ...users, '--mount', '--propagation=slave', '--'] : [];
@@ -80,7 +84,9 @@ export async function withOverlays<T>(
     // A slow machine is no reason for a weaker sandbox.
     if (overdue.aborted) {
       mounter.kill('SIGKILL');
-      return notMounted(`a file system did not answer in ${MOUNTING_MS / 1_000} s`);
+      const reason = `${NOT_MOUNTED}: a file system did not answer in ${MOUNTING_MS / 1_000} s.`;
+      const remedy = 'The app is not at fault. If df hangs too, repair or unmount that file system. Then try again.';
+      return refused(refusal('sandbox-not-makeable', reason, { remedy }));
     }
     if (line === undefined) return await without('no mount namespace was made');
     const answer = JSON.parse(line) as MounterAnswer;
@@ -97,14 +103,16 @@ export async function withOverlays<T>(
 const notMounted = (because: string): Outcome<never> =>
   refused(refusal('rehearsal-failed', `${NOT_MOUNTED}: ${because}.`));
 
-export const mountPoints = (): readonly string[] =>
-  parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point }) => point);
+/** The type of the file system at each mount point. */
+export const fileSystems = (): ReadonlyMap<string, string> =>
+  new Map(parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point, kind }) => [point, kind]));
 
 /** The mount points below a directory. */
 export function mountsBelow(directory: string): readonly string[] {
   if (process.platform !== 'linux' || !existsSync(directory)) return [];
   const real = realpathSync(directory);
-  return mountPoints().filter((point) => point.startsWith(`${real}/`));
+  const points = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).map(({ point }) => point);
+  return points.filter((point) => point.startsWith(`${real}/`));
 }
 
 /** Unmounts what a mounter left that was killed together with its daemon. */

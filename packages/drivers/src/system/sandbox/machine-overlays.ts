@@ -4,7 +4,7 @@
  * overlays a program reads the machine's files, and every socket and pipe leads nowhere, also one that is made later.
  */
 
-import { closeSync, constants, mkdirSync, openSync, readdirSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, mkdirSync, openSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { libc } from '@idunn/kernel/ownership';
 import type { Shown } from './mounts.ts';
@@ -17,6 +17,19 @@ const O_PATH = 0o10_000_000;
 const KERNEL = ['/proc', '/sys', '/dev'];
 /** These have mounts for each container, which the program does not need. */
 const ENGINES = ['docker', 'containerd', 'containers', 'kubelet', 'lxcfs'].map((name) => `/var/lib/${name}`);
+/** A look at one of these can hang, if its server does not answer. */
+const REMOTE = /^(?:autofs|nfs4?|cifs|smb3|ceph|9p|afs|fuse(?:\..+)?)$/;
+/** These cannot hold a socket or a pipe. */
+const PLAIN = /^(?:vfat|exfat|proc|sysfs|rpc_pipefs)$/;
+
+export interface MachineOverlays {
+  /** These put the overlays in the place of the machine's directories. */
+  readonly mounts: readonly Shown[];
+  /** The directories that have no overlay. */
+  readonly exposed: readonly string[];
+}
+
+export const NO_OVERLAYS: MachineOverlays = { mounts: [], exposed: ['/'] };
 
 export interface MachineOverlayRequest {
   /** A private directory, in which the overlays are mounted. */
@@ -25,37 +38,42 @@ export interface MachineOverlayRequest {
   readonly covered: readonly string[];
 }
 
-/**
- * Mounts an overlay of each part of the machine, and returns the mounts that put them in its place. A part that the
- * kernel cannot overlay is returned with itself as its source. `mountPoints` are those of the machine.
- */
-export function overlayMachine(request: MachineOverlayRequest, mountPoints: readonly string[]): readonly Shown[] {
+/** Mounts an overlay of each part of the machine. `fileSystems` has the type of each of the machine's mount points. */
+export function overlayMachine(
+  request: MachineOverlayRequest,
+  fileSystems: ReadonlyMap<string, string>,
+): MachineOverlays {
   const { directory, covered } = request;
   const isWanted = (path: string): boolean => ![...KERNEL, ...ENGINES, ...covered].some((over) => isBelow(path, over));
-  const points = [...new Set(mountPoints)];
+  const isRemote = (path: string): boolean => REMOTE.test(fileSystems.get(path) ?? '') && isWanted(path);
+  const points = [...fileSystems.keys()];
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   // An overlay without an upper layer needs two lower ones, and neither may lie inside the other.
-  if (libc()?.mount('idunn-rehearsal', directory, 'tmpfs', 0n, 'mode=700') !== 0) return [];
+  if (libc()?.mount('idunn-rehearsal', directory, 'tmpfs', 0n, 'mode=700') !== 0) return NO_OVERLAYS;
   mkdirSync(join(directory, 'empty'));
+  const exposed = points.filter((point) => point !== '/' && isRemote(point) && fileSystems.get(point) !== 'autofs');
   let count = 0;
 
   function show(path: string): readonly Shown[] {
-    const kind = isWanted(path) ? kindOf(path) : null;
+    const kind = isWanted(path) && !isRemote(path) ? kindOf(path) : null;
     if (kind === null) return [];
     if (kind === 'channel') return [{ kind: 'cover', what: 'file', destination: path }];
     if (kind === 'file') return [readOnly(path)];
     const below = points.filter((point) => isInside(point, path));
     const overlay = join(directory, `${count++}`);
-    if (mountOverlay([path, join(directory, 'empty')], overlay)) {
+    if (!below.some(isRemote) && mountOverlay([path, join(directory, 'empty')], overlay)) {
       // An overlay shows one file system, without the mounts in it.
       const nearest = below.filter((point) => !below.some((other) => isInside(point, other)));
       return [readOnly(path, overlay), ...nearest.flatMap(show)];
     }
-    // In a user namespace the kernel refuses a directory with mounts in it, so its entries are taken one by one.
-    return [readOnly(path), ...(below.length > 0 ? entriesOf(path).flatMap(show) : [])];
+    // A remote mount must stay in its place, and in a user namespace the kernel refuses a directory with any mount
+    // in it. So the entries are taken one by one.
+    if (below.length > 0) return [readOnly(path), ...entriesOf(path).flatMap(show)];
+    if (!PLAIN.test(fileSystems.get(path) ?? '')) exposed.push(path);
+    return [readOnly(path)];
   }
 
-  return entriesOf('/').flatMap(show);
+  return { mounts: entriesOf('/').flatMap(show), exposed };
 }
 
 const isInside = (path: string, directory: string): boolean => path !== directory && isBelow(path, directory);
@@ -64,8 +82,9 @@ const isInside = (path: string, directory: string): boolean => path !== director
 function kindOf(path: string): 'directory' | 'file' | 'channel' | null {
   try {
     const status = statSync(path);
-    if (status.isDirectory()) return 'directory';
-    return status.isFile() ? 'file' : 'channel';
+    if (!status.isDirectory()) return status.isFile() ? 'file' : 'channel';
+    accessSync(path, constants.X_OK);
+    return 'directory';
   } catch {
     return null;
   }

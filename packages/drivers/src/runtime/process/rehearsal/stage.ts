@@ -32,6 +32,7 @@ import type { View } from '../writable/mounts.ts';
 import { prepareView } from '../writable/view.ts';
 import { companionWords } from './companion-commands.ts';
 import { NO_REDIS, toEmptyRedis } from './empty-redis.ts';
+import { namedFiles } from './named-files.ts';
 import { type ProgramView, searchFor, treeOf } from './outside-stores.ts';
 import type { RehearsalPaths } from './place.ts';
 import type { RehearsalOrders } from './result.ts';
@@ -171,7 +172,8 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   if (manager === null)
     return ok({ seen, result, called, run: standIns.around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
-  const wrapper = { replace, read: [...rehearser.read, ...hostInterpreters(launch).map(({ path }) => path)] };
+  const interpreters = hostInterpreters(launch).map(({ path }) => path);
+  const wrapper = { replace, read: [...rehearser.read, ...interpreters, ...namedFilesOf(staging, runs)] };
   const order = { role: 'service', request: start, files, runs, wrapper } as const;
   const run = underManager(manager, order, { ...reachOf(staging), copy: staging.copy }, options);
   return ok({ seen, result, called, run: standIns.around(run) });
@@ -218,6 +220,16 @@ function reachOf({ request: { launch, rehearsal, replay }, options }: Staging): 
   return { reach, hasNetwork: reach === 'granted', hidden: [...(options.hidden?.() ?? []), ...(replay?.hidden ?? [])] };
 }
 
+/** A variable must not show a file that the program cannot see when it is live (I11). */
+function namedFilesOf(
+  { request: { launch, state, release }, manager, options }: Staging,
+  runs: RunsAs | null,
+): readonly string[] {
+  if (launch.isolated || manager?.images) return [];
+  const hiddenFromUnit = manager ? ['/home', '/root', '/run/user'] : [];
+  return namedFiles(launch.environment, [state.root, options.artifactFile(release, '', ''), ...hiddenFromUnit], runs);
+}
+
 async function sandboxOf(
   staging: Staging,
   start: StartRequest,
@@ -235,6 +247,7 @@ async function sandboxOf(
     ...ownProgram(staging.rehearser, {}).read,
     ...(entry ? [...forwardDirectories(start, place.files), packageOf(entry)] : []),
     ...filesToReach(start.login),
+    ...namedFilesOf(staging, runs),
   ];
   const { hidden, ...reach } = reachOf(staging);
   const files = {

@@ -39,19 +39,19 @@ export interface TaskSandbox {
   readonly cwd: string;
 }
 
-/** Calls `run` with the argv prefix of the sandbox, which is valid until `run` ends. */
+/** Calls `run` with the argv prefix of the sandbox, which is valid until `run` ends, and what has no overlay. */
 export function withTaskSandbox<T>(
   bubblewrap: string,
   task: TaskSandbox,
-  run: (prefix: readonly string[], overlays: readonly Shown[]) => Promise<Outcome<T>>,
+  run: (prefix: readonly string[], exposed: readonly string[]) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const { reach, files, copy, hasNetwork, cwd } = task;
   const covered = [...TEMPORARY, ...SOCKET_DIRECTORIES, ...files.hidden, ...Object.keys(files.write)];
   const machine = { directory: join(dirname(files.temporary), 'machine'), covered: realPaths(covered) };
   return withOverlays({ copy, ...(reach === 'copy' && { machine }) }, 'sandbox', async (enter, overlays) => {
-    const mounts = await mountsOf(task, overlays);
+    const mounts = await mountsOf(task, overlays.mounts);
     const sandbox = { ...separated({ hasNetwork }), mounts: [...mounts, ...viewOf(task, mounts)], cwd };
-    return run([...enter, ...sandboxCommand(bubblewrap, sandbox)], overlays);
+    return run([...enter, ...sandboxCommand(bubblewrap, sandbox)], overlays.exposed);
   });
 }
 

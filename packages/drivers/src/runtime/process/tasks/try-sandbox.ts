@@ -7,8 +7,8 @@ import { type FindSandbox, probeSandbox } from '../../../system/sandbox/probe.ts
 import { type TaskSandbox, withTaskSandbox } from './sandbox.ts';
 
 export interface CopySandbox {
-  /** Whether overlays disconnect the machine's sockets and named pipes. Otherwise only known sockets are masked. */
-  readonly hasOverlays: boolean;
+  /** The directories without an overlay. There, only the sockets that the kernel lists are masked. */
+  readonly exposed: readonly string[];
 }
 
 /** Runs a program in the very sandbox of a rehearsal, for `doctor`. */
@@ -28,10 +28,9 @@ export async function tryCopySandbox(find: FindSandbox, hidden: readonly string[
       copy: undefined,
       cwd: '/',
     };
-    return await withTaskSandbox(bubblewrap.value, task, async (prefix, overlays) => {
+    return await withTaskSandbox(bubblewrap.value, task, async (prefix, exposed) => {
       const probed = await probeSandbox(bubblewrap.value, prefix);
-      const hasOverlays = overlays.some((one) => one.kind === 'read-only' && one.source !== one.destination);
-      return probed.ok ? ok({ hasOverlays }) : probed;
+      return probed.ok ? ok({ exposed }) : probed;
     });
   } finally {
     await removeTree(directory);

@@ -1,7 +1,12 @@
-import { join } from 'node:path';
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { LaunchContract } from '@idunn/release';
 import { withOverlays } from '../../../state/trial/overlays.ts';
+import { ifAllowed } from '../../../system/background/priority.ts';
+import { isDirectory } from '../../../system/files.ts';
 import { realPaths, SOCKET_DIRECTORIES } from '../../../system/sandbox/machine-files.ts';
 import { TEMPORARY } from '../../../system/sandbox/own-files.ts';
+import { isBelow } from '../../../system/sandbox/view.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import { ownSocketsOf } from '../database-relay/addresses.ts';
 import type { LaunchOrder } from '../managed/launch.ts';
@@ -25,8 +30,9 @@ export function underManager(
   // A container does not see the machine's files.
   const isOverlaid = reach === 'copy' && manager.images === undefined;
   const machine = { directory: join(order.files.own, 'machine'), covered: realPaths([...TEMPORARY, ...hidden]) };
+  if (isOverlaid) makeMountPoints(order.request.launch, machine.covered);
   return (signal) =>
-    withOverlays({ copy, ...(isOverlaid && { machine }) }, 'manager', async (_enter, shown) => {
+    withOverlays({ copy, ...(isOverlaid && { machine }) }, 'manager', async (_enter, { mounts: shown }) => {
       const sockets = isOverlaid ? await socketsExcept(ownSocketsOf(order.request)) : [];
       const masked = shown.filter(({ kind }) => kind === 'cover').map(({ destination }) => destination);
       const isolation = {
@@ -37,4 +43,24 @@ export function underManager(
       };
       return runUnderManager(manager, { ...order, isolation }, options, signal);
     });
+}
+
+/** systemd creates the missing destination of a binding's mount on the machine, but cannot in a read-only overlay. */
+function makeMountPoints({ manager }: LaunchContract, covered: readonly string[]): void {
+  for (const { source, destination } of manager && 'mounts' in manager ? manager.mounts : []) {
+    if (existsSync(destination) || !existsSync(source) || covered.some((over) => isBelow(destination, over))) continue;
+    // If this fails, systemd reports the mount.
+    ifAllowed(() => {
+      makePassable(isDirectory(source) ? destination : dirname(destination));
+      if (!isDirectory(source)) writeFileSync(destination, '', { flag: 'wx' });
+    });
+  }
+}
+
+/** The daemon's umask would close new directories to the service's user. */
+function makePassable(directory: string): void {
+  if (existsSync(directory)) return;
+  makePassable(dirname(directory));
+  mkdirSync(directory);
+  chmodSync(directory, 0o755);
 }

@@ -63,7 +63,12 @@ export async function startMysql(t: Ends, version: TestedMysql, settings: MysqlS
   const [program, port] = [must(await findMysqlProgram('server', version, version.bin)), await freePort()];
   const listening = { skip_networking: '0', bind_address: '127.0.0.1', port: String(port), event_scheduler: '1' };
   const signal = new AbortController().signal;
-  const { admin } = await startTemporary({ places, undo, signal }, program, { ...listening, ...settings });
+  const { admin } = await startTemporary(
+    { places, undo, signal },
+    program,
+    { ...listening, ...settings },
+    async () => [],
+  );
   const root = `mysql://root:${admin.password}@127.0.0.1:${port}/#${admin.socket}`;
   await mysqlAt(
     root,
