@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync, globSync } from 'node:fs';
 import { access, constants, readdir, readFile, realpath } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
@@ -132,8 +133,14 @@ async function ownFile(name: string, file: string): Promise<string> {
   return isAbsolute(said) ? realpath(said).catch(() => file) : file;
 }
 
-export const stateRootOf = (fleet: string, target: string): string =>
-  fleet === '/etc/idunn' ? `/srv/${target}` : join(fleet, 'data', target);
+export function stateRootOf(fleet: string, target: string): string {
+  const usual = fleet === '/etc/idunn' ? `/srv/${target}` : join(fleet, 'data', target);
+  return isOnlyRepository(usual) ? `${usual}-state` : usual;
+}
+
+/** People clone their app into /srv. A state root would give that work tree to the service, and be deleted with it. */
+const isOnlyRepository = (directory: string): boolean =>
+  existsSync(join(directory, '.git')) && globSync('.idunn-*', { cwd: directory }).length === 0;
 
 /** Returns the first port that no binding of the fleet uses and no process listens on. */
 export async function freePort(bindings: string, from = PORTS.from): Promise<number> {

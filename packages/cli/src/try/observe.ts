@@ -38,6 +38,7 @@ export async function observe(
   const startOnce: StartOnce = async (request, trying) => {
     if (trying.length > 0) show(`Starting it again, with: ${trying.join('; ')}`);
     const events = await client.try({ target, ref, ...request }, stop.signal);
+    if (stop.signal.aborted) environment.endInterrupted();
     if (!events.ok) return events;
     let step = '';
     for await (const event of events.value) {

@@ -7,7 +7,15 @@ const TOKENS = `a8Kx2 x7f3 123456 4711 123-456 qzxkvb banana Kobalt ABCDEF abc-d
   Zk3x9.png edit;jsessionid=a1 edit?code=12`.split(/\s+/);
 
 test('a token of any length or alphabet is masked, and the rest of the path names the page', () => {
-  for (const page of ['/reset/T', '/s/T', '/invite/T/accept', '/api/v1/orders/T/', '/einladung/T', '/s/page/T']) {
+  for (const page of [
+    '/reset/T',
+    '/s/T',
+    '/otp/T',
+    '/invite/T/accept',
+    '/api/v1/orders/T/',
+    '/einladung/T',
+    '/s/page/T',
+  ]) {
     for (const token of TOKENS) assert.equal(maskPath(page.replace('T', token)), page.replace('T', '***'), token);
   }
 });

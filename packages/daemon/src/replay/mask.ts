@@ -9,6 +9,8 @@ const EXTENSION = /\.(?:html?|php|json|xml|txt|csv|pdf|ics|zip|[cm]?js|css|png|j
 const PREFIX = /^(?:v\d{1,2}|(?:de|en|es|fr|it|ja|nl|pl|pt|ru|sv|zh)(?:-[A-Za-z]{2})?)$/;
 /** Too short to keep anything secret. `…` and `*` are the watch's placeholders. */
 const TRIVIAL = /^(?:\d{0,3}|[a-z…*])$/;
+/** The name of a route, as in `/dl/…` or `/otp/…`. */
+const ABBREVIATION = /^[a-z]{2,3}$/;
 const ONSET = '(?:[bcfgp][lr]|[dtw]r|kn|[cptw]h|thr|s(?:ch|[cpt]r|[chklmnptw])|qu|[b-df-hj-npr-tvwz])?';
 const CODA = '(?:[cgs]ht?|ck|ff|[cfpsx]t|th|[lnr](?:ch|th|[cdgkt])|l[flmp]|m[bp]|r[mn]|wn|[bcdfgk-nprtwx])?s?';
 /** Lower-case letters that form syllables, as few random ones do. The limit on the length bounds the backtracking. */
@@ -26,6 +28,7 @@ function isShown(segment: string, at: number, segments: readonly string[]): bool
   const name = segment.replace(EXTENSION, '');
   const words = name.replace(/^[_.]/, '').split(/[-_]/);
   if (TRIVIAL.test(name) || PREFIX.test(name) || words.every(isKnown)) return true;
+  if (at === 1 && segments[2] && ABBREVIATION.test(segment)) return true;
   // A title may have a number or an abbreviation among its words.
   const others = words.filter((word) => !isWord(word));
   const isTitle =

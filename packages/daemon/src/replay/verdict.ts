@@ -67,18 +67,12 @@ export function judgeReplay(
   if (first !== undefined) {
     const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
     const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
-    const lastLines = shown.candidate.output.map(
-      outputMask(
-        [shown.visit.path],
-        comparisons.map(({ visit }) => visit.path),
-      ),
-    );
+    const paths = comparisons.map(({ visit }) => visit.path);
+    const lastLines = shown.candidate.output.map(outputMask([shown.visit.path], paths));
     const page = maskPath(shown.visit.path);
     const hint = whereToFind(shown.visit, target);
-    const skipped = [...new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'))].slice(
-      0,
-      NAMED_PAGES,
-    );
+    const suggested = new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'));
+    const skipped = [...suggested].slice(0, NAMED_PAGES);
     const patterns = skipped.map((one) => JSON.stringify(one)).join(', ');
     const remedy =
       `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +

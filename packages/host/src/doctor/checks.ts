@@ -68,7 +68,7 @@ async function rehearsalCheck(linux: LinuxDrivers, stateful: readonly string[]):
   const check = 'rehearsals';
   const tried = await linux.tryCopySandbox();
   if (tried.ok && tried.value.exposed.length === 0) {
-    const detail = 'the sandbox works: on a copy, an app reaches no live data, network, socket or named pipe';
+    const detail = 'the sandbox works: without rehearsal.network, a copy reaches no network, socket or named pipe';
     return { check, verdict: 'good', detail, remedy: null };
   }
   if (tried.ok) {

@@ -62,7 +62,7 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     const remedy =
       run.kind === 'service' && run.exitCode === 0
         ? 'This may not be its server. Name the command that starts that: idunn init --overwrite -- COMMAND'
-        : `${versionRemedy(run.output) ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
+        : `${versionRemedy(run.output) ?? socketRemedy(run.output) ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
     if (run.kind === 'command') return [];
     if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
     if (run.kind === 'build') return [];
@@ -78,4 +78,13 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
     const better = 'It is slow, and may show its code to visitors. Name another: idunn init --overwrite -- COMMAND';
     return [{ id: 'development', kind: 'question', what: `it runs a development server ("${said}")`, remedy: better }];
   });
+}
+
+/** A socket of the machine refuses a trial, or is missing there. */
+function socketRemedy(output: string): string | null {
+  if (!/connect (?:ECONNREFUSED|ENOENT) \/|\/[\w.-]+\.sock\b/.test(output)) return null;
+  return (
+    'A trial reaches no socket of this machine. If the app needs one to start, set rehearsal.network = true in the ' +
+    'binding, and run idunn up. Otherwise commit a fix, and run idunn try again.'
+  );
 }

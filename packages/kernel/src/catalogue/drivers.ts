@@ -58,9 +58,10 @@ export const driversErrors = entries({
   'rehearsal-failed': userFinal({
     reason: 'The new version did not become healthy on a copy of the data; the old version was not touched.',
     remedy:
-      'Read the last health check and log lines, correct the program, and run idunn up again. If it needs the ' +
-      'network or a local socket to start, set network = true under [rehearsal] in the binding; if more time, ' +
-      'timeout_ms there.',
+      'Read the last health check and log lines, correct the program, and run idunn up again. If it needs more ' +
+      'time, set timeout_ms under [rehearsal] in the binding. If it needs the network, a file in the fleet, /run or ' +
+      '/tmp, or a local socket to start, set network = true there. The copy can then act on real systems, and ' +
+      'Idunn replays no requests.',
   }),
   'rehearsal-exposed': userFinal({
     reason: 'The rehearsal would use the live data, because Idunn cannot confine the program to a copy.',
