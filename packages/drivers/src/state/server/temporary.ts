@@ -1,5 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn } from '../../system/files.ts';
+import { killServer } from '../../system/sandbox/server.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
 import { type RunsAs, SETPRIV, userWords } from '../../system/user/setpriv.ts';
 import { freeIn } from './room.ts';
@@ -107,15 +109,16 @@ export function launchServer(
   signal: AbortSignal,
 ): AsyncDisposable & { readonly ready: Promise<void> } {
   const [first = '', ...words] = [...sandbox, SETPRIV, `--pdeathsig=${endedBy}`, ...userWords(serverUser()).slice(1)];
-  // A sandbox ends with all its processes and their shared memory, and SIGQUIT would make bubblewrap dump core.
-  const killSignal = sandbox.length > 0 ? 'SIGKILL' : (`SIG${endedBy}` as const);
+  signal.throwIfAborted();
   const child = spawn(first, [...words, ...argv], {
     cwd: '/',
     env: { LC_ALL: 'C' },
     stdio: ['ignore', 'ignore', 'pipe'],
-    signal,
-    killSignal,
+    detached: sandbox.length > 0,
   });
+  // A sandbox ends with all its processes and their shared memory, so there the server need not clean up.
+  const end = (): void => (sandbox.length > 0 ? killServer(child) : void child.kill(`SIG${endedBy}`));
+  const listener = addAbortListener(signal, end);
   backgroundWork.getStore()?.addChild(child);
   const closed = new Promise((resolve) => child.once('close', resolve));
   const ready = new Promise<void>((resolve, reject) => {
@@ -125,12 +128,15 @@ export function launchServer(
       if (output.includes(readyAt)) resolve();
     });
     child.on('error', reject);
-    child.once('close', () => reject(new Error(`the temporary server did not start: ${output.trim()}`)));
+    child.once('close', () =>
+      reject(signal.aborted ? signal.reason : new Error(`the temporary server did not start: ${output.trim()}`)),
+    );
   });
   return {
     ready,
     async [Symbol.asyncDispose]() {
-      child.kill(killSignal);
+      listener[Symbol.dispose]();
+      end();
       await closed;
     },
   };

@@ -3,6 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { pause, systemTimers } from '@idunn/kernel';
+import { launchServer } from '../../state/server/temporary.ts';
 import { userWords } from '../user/setpriv.ts';
 import { findBubblewrap } from './find.ts';
 import { channelInGrants } from './granted-channels.ts';
@@ -11,6 +13,7 @@ import type { Mount } from './mounts.ts';
 import { ownFiles } from './own-files.ts';
 import { createSandboxFinder, NOBODY } from './probe.ts';
 import { sandboxCommand, separated } from './sandbox.ts';
+import { serverSandbox } from './server.ts';
 
 const FOUND = await createSandboxFinder(() => findBubblewrap())();
 const skip = !FOUND.ok && FOUND.refusal.reason;
@@ -64,4 +67,17 @@ test('a named pipe deep in a mount of the binding is found', async () => {
   assert.equal(await channelInGrants(launch), null);
   execFileSync('mkfifo', [join(source.path, 'spool/public/pickup')]);
   assert.equal(await channelInGrants(launch), `a named pipe in the mount ${source.path}`);
+});
+
+test('a server that is ended at any moment of its start leaves no process', { skip, timeout: 120_000 }, async (t) => {
+  using home = mkdtempDisposableSync('/tmp/idunn-sandbox-');
+  const sandbox = await serverSandbox('/bin/sleep', [home.path], false);
+  for (let afterMs = 0; afterMs < 30; afterMs++) {
+    const server = launchServer(['/bin/sleep', '130'], { readyAt: 'never', endedBy: 'KILL', sandbox }, t.signal);
+    const ended = assert.rejects(server.ready, /did not start/);
+    await pause(systemTimers, afterMs);
+    // This waits until every process has closed the server's output.
+    await server[Symbol.asyncDispose]();
+    await ended;
+  }
 });

@@ -1,4 +1,6 @@
+import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { killGroup } from '@idunn/kernel';
 import { findBubblewrap } from './find.ts';
 import { namesOf, ownFiles } from './own-files.ts';
 import { createSandboxFinder } from './probe.ts';
@@ -28,4 +30,13 @@ export async function serverSandbox(
   const read = [DICTIONARIES, ...namesOf(program).map((path) => join(path, '../../share'))];
   const mounts = await ownFiles({ hidden: [], programs: [program], read, write });
   return sandboxCommand(bubblewrap.value, { ...separated(), mounts, cwd: directories[0] });
+}
+
+/**
+ * Kills a server that was spawned `detached`, with its sandbox. A signal to bubblewrap alone is not enough: while it
+ * starts, its child does not yet die with it.
+ */
+export function killServer(child: ChildProcess): void {
+  // The pid names the process group only until the child is reaped (F12).
+  if (child.exitCode === null && child.signalCode === null) killGroup(child);
 }

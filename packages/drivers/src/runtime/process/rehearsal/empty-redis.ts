@@ -6,7 +6,7 @@ import { basename, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { NamedServer } from '@idunn/kernel';
 import { installedServers } from '../../../system/installed-servers.ts';
-import { serverSandbox } from '../../../system/sandbox/server.ts';
+import { killServer, serverSandbox } from '../../../system/sandbox/server.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 
 type Variables = Readonly<Record<string, string>>;
@@ -64,9 +64,9 @@ export async function startEmptyRedis(
   let last = 'it printed nothing';
   for (const more of BY_VERSION) {
     // After a crash the sweep finds it by this variable, which Redis would overwrite with its title.
-    const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, stdio: 'pipe' });
+    const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, detached: true });
     const ended = once(server, 'close').catch(() => {});
-    stack.defer(async () => void (server.kill('SIGKILL'), await ended));
+    stack.defer(async () => void (killServer(server), await ended));
     const settings = [...SETTINGS, ...more, `unixsocket ${basename(path)}`, `requirepass "${hex}"`];
     server.stdin.on('error', () => {}).end(settings.join('\n'));
     const signal = AbortSignal.timeout(START_MS);
