@@ -17,7 +17,7 @@ import {
 } from './lib/checkout.mjs';
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
-import { noteTiming, readDurations } from './lib/durations.mjs';
+import { noteTiming, readDurations, secondsOf } from './lib/durations.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
 import { rerunFromOpenPlace } from './lib/open-clone.mjs';
@@ -57,8 +57,8 @@ const USAGE = `usage: npm run verify [-- OPTION | SUITE…]
 const JOBS_AT_ONCE = Math.min(2 * availableParallelism(), 8);
 const SLOWEST_SHOWN = 10;
 const BUDGETS_S = { changed: 2 * 60, verify: 12 * 60, ci: 30 * 60, shard: 30 * 60, all: 60 * 60 };
-/** CI starts no job of its slice after this time, except for the first few. The slowest takes nine minutes. */
-const SLICE = { untilS: 19 * 60, leastJobs: 6 };
+/** CI starts no job of its slice after this time, except for the first few. A longer job is left to `--all`. */
+const SLICE = { untilS: 19 * 60, leastJobs: 6, longestJobS: 5 * 60 };
 /** After its slice CI runs one job with Kubernetes nodes, unless it is later than this. It takes up to 4 minutes. */
 const CLUSTER_UNTIL_S = 24 * 60;
 /** `--changed` starts no optional test after the first time, and ends those that still run at the second. */
@@ -251,7 +251,8 @@ async function runChanged() {
 
 async function runSlice() {
   const always = allJobs.filter(({ tier }) => tier === 'ci');
-  const slow = allJobs.filter(({ tier }) => tier === 'all');
+  const durations = readDurations();
+  const slow = allJobs.filter((job) => job.tier === 'all' && secondsOf(job, durations) <= SLICE.longestJobS);
   const order = sliceOrder(slow, options.files, currentCommit());
   const jobs = [...always, ...order.filter((job) => !startsNodes(job))];
   console.log(`slow tests for ${options.files.length} changed files, until minute ${SLICE.untilS / 60}`);

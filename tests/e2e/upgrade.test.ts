@@ -75,9 +75,9 @@ async function upgradeAndGoBack(t: TestContext, fleet: Fleet): Promise<void> {
 
   await t.test('a package file is unpacked, and replaces daemon and helpers but no service', async () => {
     const command = makePackage(two, formatTwo);
-    const answer = JSON.parse(
-      await ends(0, fleet.idunn('upgrade', packed(two), '--json', '--reason', 'newer')),
-    ) as Upgrade;
+    const { code, out, err } = await fleet.idunn('upgrade', packed(two), '--json', '--reason', 'newer');
+    assert.equal(code, 0, out + err);
+    const answer = JSON.parse(out) as Upgrade;
     fleet.command = command;
     const now = await daemonOf(fleet);
     assert.deepEqual([answer.from?.build, answer.to.build, now.storeFormat], [first.build, now.build, 2]);
@@ -167,7 +167,7 @@ async function restoreElsewhere(
     `sed -i 's/"build":"[0-9a-f]*"/"build":"0123456789ab"/' /usr/local/lib/node_modules/idunn/dist/version.json`,
   );
   // The reader goes away in the middle, as a broken ssh connection does.
-  assert.match(await server.sh('idunn upgrade | head -5'), /starting idunn-.*service/);
+  assert.match(await server.sh("idunn upgrade | sed '/starting idunn-/q'"), /starting idunn-.*service/);
   await server.sh(`test ! -e /var/lib/idunn/${fleet.id}/releases/.idunn/${fleet.id}/upgrade.json`);
   const running = `readlink /proc/$(systemctl show --value -p MainPID idunn-${fleet.id})/exe`;
   assert.match(await server.sh(running), /0123456789ab/);
