@@ -59,10 +59,11 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
   return seen.runs.flatMap((run): readonly TrialFinding[] => {
     const [id, subject, output] = [`${run.kind} ${run.name}`, subjectOf(run), lastLines(run.output)];
     const whole = run.kind === 'build' ? ` The whole output: idunn logs ${seen.target} --process build` : '';
+    const specific = versionRemedy(run.output) ?? (run.kind === 'service' ? socketRemedy(run.output) : null);
     const remedy =
       run.kind === 'service' && run.exitCode === 0
         ? 'This may not be its server. Name the command that starts that: idunn init --overwrite -- COMMAND'
-        : `${versionRemedy(run.output) ?? socketRemedy(run.output) ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
+        : `${specific ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
     if (run.kind === 'command') return [];
     if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
     if (run.kind === 'build') return [];
