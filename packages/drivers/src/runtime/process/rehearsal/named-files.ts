@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import type { LaunchContract } from '@idunn/release';
 import { namesOf, TEMPORARY } from '../../../system/sandbox/own-files.ts';
 import { isBelow } from '../../../system/sandbox/view.ts';
+import { lacks, MAY } from '../../../system/user/modes.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 
 /** Ubuntu links it into /run, and some libraries do not load without it. */
@@ -37,7 +38,5 @@ function isFile(value: string): boolean {
 
 function mayPass(directory: string, runs: RunsAs | null): boolean {
   if (runs === null || directory === '/') return true;
-  const { uid, gid, mode } = statSync(directory);
-  const bit = uid === runs.uid ? 0o100 : gid === runs.gid || gid === runs.stateGid ? 0o010 : 0o001;
-  return (mode & bit) !== 0 && mayPass(dirname(directory), runs);
+  return !lacks(statSync(directory), runs, MAY.pass) && mayPass(dirname(directory), runs);
 }
