@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enterComposeHost } from './lib/compose-host.ts';
-import { GUESTBOOK, GUESTBOOK_COMPOSE, guestbookPage, liveGuestbook, shown } from './lib/guestbook.ts';
+import { docker, enterComposeHost } from './lib/compose-host.ts';
+import { inEngine } from './lib/compose-project.ts';
+import { GUESTBOOK_COMPOSE, guestbookPage, liveGuestbook, shown } from './lib/guestbook.ts';
 
 // Compose has hooks since 2.30.
 const skip = await enterComposeHost('5');
@@ -23,18 +24,12 @@ const HANGING_HOOK = `    stop_grace_period: 1s
 test('hooks run when a container is replaced, and one that hangs blocks no deployment', { skip }, async (t) => {
   const project = await liveGuestbook(t, withWeb(HOOKS));
   assert.equal(await shown(project), 'one: started first');
+  const inspected = await docker('inspect', ...(await inEngine(project.fleet, 'container')));
+  assert.doesNotMatch(inspected, /WORD/, 'a hook may hold secrets, so the engine does not learn it');
   await project.commit(withWeb(HANGING_HOOK));
   await project.must('up', 'guestbook');
   assert.equal(await shown(project), 'one: started first stopping');
   await project.commit(guestbookPage('two'));
   await project.must('up', 'guestbook');
   assert.equal(await shown(project), 'two: started first stopping');
-});
-
-test('I11: a label of the image is not taken for a hook', { skip }, async (t) => {
-  const hooks = JSON.stringify([{ command: ['rm', '/entries/all'] }]);
-  const dockerfile = `${GUESTBOOK['web/Dockerfile']}LABEL idunn.compose.pre-stop='${hooks}'\n`;
-  const project = await liveGuestbook(t, { 'web/Dockerfile': dockerfile });
-  await project.must('restart', 'guestbook');
-  assert.equal(await shown(project), 'one: first');
 });

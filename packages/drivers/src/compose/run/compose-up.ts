@@ -7,7 +7,6 @@ import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
 import { readJson } from './engine-api.ts';
-import { preStopLabel } from './hooks.ts';
 import { checkMounts, mountsInData } from './mounts.ts';
 import type { Addresses } from './resources.ts';
 import { conditionsOf, countOf, mapValues } from './services.ts';
@@ -44,7 +43,6 @@ export function modelForCompose(
     return {
       ...(logging && { logging }),
       ...service,
-      labels: { ...service.labels, ...preStopLabel(service) },
       ...(service.networks && { networks }),
       depends_on: Object.fromEntries(order),
     };

@@ -1,11 +1,13 @@
 // Compose runs a container's `post_start` hooks. Idunn stops containers itself, so it runs the `pre_stop` hooks.
+import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
+import { placePrivate, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
-import type { ModelService } from '../model.ts';
-import { LABEL } from '../names.ts';
+import { LABEL, privateDirectory } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
 import { type ExecCommand, type ProjectContainer, succeedsIn } from './engine-api.ts';
-import { RUN_LABEL } from './services.ts';
+import { mapValues } from './services.ts';
 
 const hookSchema = z.object({
   command: z.array(z.string()).default([]),
@@ -14,13 +16,23 @@ const hookSchema = z.object({
   environment: z.record(z.string(), z.string().nullable()).default({}),
   privileged: z.boolean().default(false),
 });
+type Hook = z.infer<typeof hookSchema>;
+
+const hooksFile = (directory: string): string => join(directory, 'pre-stop.json');
 
 /**
- * Every container gets this label. One without it would inherit its image's, and run a hook that nobody granted (I11).
+ * Saves each service's hooks, once the containers of other models are gone. Hooks may hold secrets and privileges: in a
+ * label, `docker events` would show them, and an image could set them (I11).
  */
-export const preStopLabel = (service: ModelService): Readonly<Record<string, string>> => ({
-  [RUN_LABEL.preStop]: JSON.stringify(service['pre_stop'] ?? []),
-});
+export function savePreStopHooks({ model, placement }: RunnableProject): Promise<void> {
+  const hooks = mapValues(model.services, (service) => service['pre_stop'] ?? []);
+  return placePrivate(hooksFile(placement.privateDirectory), JSON.stringify(hooks));
+}
+
+async function hooksOf(context: ComposeContext, { labels, service }: ProjectContainer): Promise<readonly Hook[]> {
+  const saved = await readIfThere(hooksFile(privateDirectory(context, labels[LABEL.project] ?? '')));
+  return z.record(z.string(), z.array(hookSchema)).safeParse(parseJsonOrNull(saved ?? '')).data?.[service] ?? [];
+}
 
 /** Runs the hooks in their order. A failure only warns, since a broken hook must not block the commit that mends it. */
 export async function runPreStopHooks(
@@ -29,9 +41,8 @@ export async function runPreStopHooks(
   limitMs: number,
 ): Promise<void> {
   const { labels, service } = container;
-  const hooks = z.array(hookSchema).safeParse(parseJsonOrNull(labels[RUN_LABEL.preStop] ?? '')).data ?? [];
   const signal = AbortSignal.timeout(limitMs);
-  for (const hook of hooks) {
+  for (const hook of await hooksOf(context, container)) {
     if (await succeedsIn(context, container, commandOf(hook), signal)) continue;
     const fault = signal.aborted ? `took longer than its stop_grace_period of ${limitMs / 1_000} s` : 'failed';
     context.warn(`A pre_stop hook of ${service} ${fault}. Idunn stops the container anyway.`, labels[LABEL.target]);
@@ -39,7 +50,7 @@ export async function runPreStopHooks(
   }
 }
 
-const commandOf = (hook: z.infer<typeof hookSchema>): ExecCommand => ({
+const commandOf = (hook: Hook): ExecCommand => ({
   Cmd: hook.command,
   User: hook.user,
   WorkingDir: hook.working_dir,

@@ -162,7 +162,6 @@ test('Compose gets fixed addresses, existing networks, and only the order of the
     null,
   );
   assert.deepEqual(services['web'], {
-    labels: { 'idunn.compose.pre-stop': '[]' },
     networks: { default: { ipv4_address: '172.27.9.2' } },
     depends_on: { pool: { condition: 'service_started' } },
   });

@@ -9,8 +9,6 @@ export const RUN_LABEL = {
   needs: 'idunn.compose.needs',
   /** The paths of its configs and secrets, one on each line. Compose copies some in, and they are no data. */
   given: 'idunn.compose.given',
-  /** Its `pre_stop` hooks as JSON, so that they can be run without the model. */
-  preStop: 'idunn.compose.pre-stop',
 } as const;
 
 /** How long Docker lets a container stop that has no `stop_grace_period`. */

@@ -5,6 +5,7 @@ import { seedVolumes } from '../watch/seed.ts';
 import { writeModel } from './compose-up.ts';
 import { keptServices } from './digests.ts';
 import { ContainerFeed } from './feed.ts';
+import { savePreStopHooks } from './hooks.ts';
 import { prepareMounts } from './mounts.ts';
 import { guardNestedMounts } from './nested-mounts.ts';
 import { ensureResources } from './resources.ts';
@@ -58,5 +59,6 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const addresses = await ensureResources(context, guarded, placement);
   if (!addresses.ok) return addresses;
   await writeModel(context, { ...project, model: guarded }, addresses.value);
+  await savePreStopHooks(project);
   return new Startup(context, { ...request, kept, ledger: await readLedger(placement) }).run();
 }
