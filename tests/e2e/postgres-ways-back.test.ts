@@ -49,10 +49,11 @@ test('the ways back from a migration of PostgreSQL are those that the refusals n
     await order();
     const { code, remedy } = refusalOf(await idunn('rollback orders', 'aborted'));
     assert.equal(code, 'contract-breaking');
-    const [, down = '', restore = '', back = '', allowed = ''] =
-      /run: idunn (.+) && idunn (.+) && idunn (.+) ;.*: idunn (.+)$/.exec(remedy) ?? [];
+    const [, check = '', down = '', restore = '', back = '', allowed = ''] =
+      /run: idunn (.+) && idunn (.+) && idunn (.+) && idunn (.+) ;.*: idunn (.+)$/.exec(remedy) ?? [];
     await idunn(allowed, 'admitted');
     assert.equal(await count(), 3);
+    assert.equal((await fleet.idunn(...check.split(' '))).code, 0);
     await idunn(down, 'done');
     await idunn(restore, 'done');
     await idunn(back, 'admitted');

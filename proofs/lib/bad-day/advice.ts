@@ -1,7 +1,8 @@
 /** An option with its value, a variable, or a placeholder. Any other word belongs to the sentence. */
-const ARGUMENT = /--(?:from|to|ref|allow-breaking) \S+|--[a-z-]+|[A-Z_]{2,}(?:=\S+)?/.source;
+const ARGUMENT = /--(?:from|to|ref|verify|allow-breaking) \S+|--[a-z-]+|[A-Z_]{2,}(?:=\S+)?/.source;
 /** Commands that only show something are no advice to follow. */
-const COMMAND = `idunn (?:up|down|rollback|restart|restore|env (?:un)?set) (?:app\\d*|SERVICE)(?: (?:${ARGUMENT}))*`;
+const VERB = /up|down|rollback|restart|restore|env (?:un)?set|backup(?= \S+ --verify)/.source;
+const COMMAND = `idunn (?:${VERB}) (?:app\\d*|SERVICE)(?: (?:${ARGUMENT}))*`;
 const CHAIN = new RegExp(`${COMMAND}(?:,? (?:&& |and |then |run )*${COMMAND})*`);
 
 /** The first thing that a text tells its reader to type, as the words of each command. `typed` led to the text. */

@@ -82,7 +82,7 @@ export function trialLines({ backupTrial: last }: TargetStatus, nowMs: number, s
 }
 
 export function watchText({ state, until, because, isWithdrawn }: DeploymentWatch, nowMs: number): string {
-  if (isWithdrawn) return `false alarm: ${printable(because ?? '')}`;
+  if (isWithdrawn) return `blame withdrawn: ${printable(because ?? '')}`;
   if (state === 'watching') return `watching for errors, ${duration(Math.max(0, Date.parse(until) - nowMs))} to go`;
   const words = { passed: 'no clear rise in errors', recovered: 'the errors have ended', errors: 'errors rose' };
   const verdict = state in words ? words[state as keyof typeof words] : state.replace('-', ' ');

@@ -1,6 +1,7 @@
 import { rollingBack, rollingBackWithData } from '@idunn/authority';
+import { type Outcome, ok, refused } from '@idunn/kernel';
 import { takingVariables } from '../variables/rolled-back.ts';
-import { backupBefore, breakOf, dataChangeOf, type OldVersionTrial, type WayBack } from './obstacles.ts';
+import { backupBefore, breakOf, mayBeMigrated, type OldVersionTrial, type WayBack } from './obstacles.ts';
 import type { Advice, NamedVersion, ServedVersion, Watch } from './record.ts';
 
 /** The refusals of a rollback that a new build of the commit avoids. */
@@ -21,41 +22,49 @@ export const readAndFix = (watch: Watch): string => `${whereErrorsAre(watch)} De
 
 /** What a person can do to get back to the last good version. */
 export function adviceFor(watch: Watch, good: ServedVersion, way: WayBack, trial: OldVersionTrial): Advice {
-  const { target } = watch;
-  const { refusal, unset } = way;
-  const backup = backupBefore(way);
-  const mayBeMigrated = dataChangeOf(way) !== 'unchanged';
+  const { refusal } = way;
   const version = `the last good version, ${versionText(watch, good)}`;
-  const deploy = `idunn up ${target} --ref ${way.ref}`;
   if (way.lacksMigrations) {
-    return { text: `${whereErrorsAre(watch)} To deploy ${version}, and run its migrations again`, command: deploy };
+    const text = `${whereErrorsAre(watch)} To deploy ${version}, and run its migrations again`;
+    return { text, command: deploying(watch, way) };
   }
-  if (way.isSameVersion) {
-    const isOtherCode = (one: ServedVersion): boolean => one.sinceMs > good.sinceMs && one.revision !== good.revision;
-    // The same code has worked before, so the versions in between have probably changed its data.
-    if (mayBeMigrated && watch.versions.some(isOtherCode)) return adviceWithData(watch, good, backup);
-    return {
-      text: `${whereErrorsAre(watch)} If you have changed a secret, set its old value again: no rollback does that.`,
-    };
-  }
+  if (way.isSameVersion) return adviceForSameVersion(watch, good, way);
   const isDataUnfit = breakOf(way) !== undefined || trial.kind === 'failed' || refusal?.code === 'state-moved-on';
-  const isUntested = mayBeMigrated && !isDataUnfit;
+  const isUntested = mayBeMigrated(way) && !isDataUnfit;
   // A new build of the live commit would fail again, and nothing shows that an older one fits changed data.
   if (refusal?.code === 'release-not-retained' && (good.revision === watch.shown.revision || isUntested)) {
     return { text: `${readAndFix(watch)} Idunn no longer keeps ${version}.` };
   }
-  let command = rollingBack(target, good);
-  if (refusal?.code === 'grant-withdrawn' && unset.length > 0) {
-    command = `${takingVariables(target, unset, good.release)} --no-restart && ${command}`;
-  } else if (refusal !== null && NEEDS_BUILD.has(refusal.code) && good.revision !== watch.shown.revision) {
-    command = deploy;
-  } else if (refusal !== null && refusal.code !== 'state-moved-on') {
-    return { text: `${readAndFix(watch)} Idunn refuses a rollback to ${version}. ${refusal.remedy}` };
-  }
-  if (isDataUnfit) return adviceWithData(watch, good, backup, command);
+  const start = commandToStart(watch, good, way);
+  if (!start.ok)
+    return { text: `${readAndFix(watch)} Idunn refuses a rollback to ${version}. ${start.refusal.remedy}` };
+  if (isDataUnfit) return adviceWithData(watch, good, backupBefore(way), start.value);
   const doubt =
     trial.kind === 'not-tried' ? ' The old version is untested on today’s data, so check it afterwards.' : '';
-  return { text: `${whereErrorsAre(watch)}${doubt} To go back to ${version}`, command };
+  return { text: `${whereErrorsAre(watch)}${doubt} To go back to ${version}`, command: start.value };
+}
+
+const deploying = ({ target }: Watch, { ref }: WayBack): string => `idunn up ${target} --ref ${ref}`;
+
+/** The command that starts the good version, once the data fits it. */
+function commandToStart(watch: Watch, good: ServedVersion, way: WayBack): Outcome<string> {
+  const { refusal, unset } = way;
+  const rollback = rollingBack(watch.target, good);
+  if (refusal === null || refusal.code === 'state-moved-on') return ok(rollback);
+  if (refusal.code === 'grant-withdrawn' && unset.length > 0) {
+    return ok(`${takingVariables(watch.target, unset, good.release)} --no-restart && ${rollback}`);
+  }
+  const helpsToBuild = NEEDS_BUILD.has(refusal.code) && good.revision !== watch.shown.revision;
+  return helpsToBuild ? ok(deploying(watch, way)) : refused(refusal);
+}
+
+/** The same code and variables have worked before, so the data or a secret has changed. */
+function adviceForSameVersion(watch: Watch, good: ServedVersion, way: WayBack): Advice {
+  const ranOtherCode = watch.versions.some((one) => one.sinceMs > good.sinceMs && one.revision !== good.revision);
+  if (mayBeMigrated(way) && ranOtherCode) return adviceWithData(watch, good, backupBefore(way));
+  return {
+    text: `${whereErrorsAre(watch)} If you have changed a secret, set its old value again: no rollback does that.`,
+  };
 }
 
 /** For a good version that no longer works on today's data. */

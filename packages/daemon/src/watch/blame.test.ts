@@ -20,7 +20,8 @@ for (const [what, between, good] of [
 
 test('the advice names the last good version, with what must come before its rollback', async () => {
   const back = 'idunn rollback shop --to old';
-  const withData = (backup: string) => `idunn down shop && idunn restore shop --from ${backup} && ${back}`;
+  const withData = (backup: string) =>
+    `idunn backup shop --verify ${backup} && idunn down shop && idunn restore shop --from ${backup} && ${back}`;
   const deployed = [migration([]), migration(['drops a.b'], [], '/b/2'), migration([], [])].flatMap(
     (one) => one.deployed,
   );
@@ -93,9 +94,14 @@ test('a rollback by hand that does not help withdraws the blame too', async () =
   assert.match(because(), /commit blamed did not cause/);
 });
 
-test('polling does not bring back a commit that may have migrated the data at its start', async () => {
-  const { pass, seen, because } = bench({ oldFails: ['/'], wayBack: { hasState: true }, trial: { kind: 'passed' } });
-  assert.equal(await pass(25, 5, 500), 'not-judged');
-  assert.match(because(), /unless it has damaged the data/);
-  assert.equal(retryOf(seen.record), undefined);
-});
+for (const [what, wayBack] of [
+  ['migrated the data at its start', { hasState: true }],
+  ['written rows that break both versions', migration([], [])],
+] as const) {
+  test(`polling does not bring back a commit that may have ${what}`, async () => {
+    const { pass, seen } = bench({ oldFails: ['/'], wayBack, trial: { kind: 'passed' } });
+    assert.equal(await pass(25, 5, 500), 'not-judged');
+    assert.match(correctionOf(seen.record) ?? '', /^Probably .* unless it has damaged the data/);
+    assert.equal(retryOf(seen.record), undefined);
+  });
+}

@@ -65,7 +65,8 @@ export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Wa
     const because = `${alike}. The cause may be a migration, which a rollback leaves in the data`;
     return { ...inState(watch, 'errors', because), advice: adviceWithData(blamed, lastGood, backup) };
   }
-  const unless = data === 'unknown' ? ', unless it has damaged the data' : '';
+  // Even without a migration, the commit may have written rows that break both versions.
+  const unless = data === 'none' ? '' : ', unless it has damaged the data';
   const because = `${alike}. So the deployment of ${commit} did not cause the errors${unless}`;
   // These errors are normal from now on, so the earlier versions are no longer a measure.
   const versions = [{ ...lastGood, transaction: watch.shown.transaction, sinceMs, verdict: 'good' } as const];

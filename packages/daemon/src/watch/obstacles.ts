@@ -75,7 +75,7 @@ export const PASSED: OldVersionTrial = { kind: 'passed' };
 
 /** Only a compared schema is known to be unchanged. Without a migration step, an app may migrate at its start. */
 export function dataChangeOf({ hasState, deployed }: WayBack): Blame['data'] {
-  if (!hasState) return 'unchanged';
+  if (!hasState) return 'none';
   const changes = deployed.map(({ migration, isBeforeRestore }): Blame['data'] => {
     const { from, to, database } = migration ?? {};
     if (isBeforeRestore) return 'unknown';
@@ -86,6 +86,8 @@ export function dataChangeOf({ hasState, deployed }: WayBack): Blame['data'] {
   });
   return (['migrated', 'unknown'] as const).find((change) => changes.includes(change)) ?? 'unchanged';
 }
+
+export const mayBeMigrated = (way: WayBack): boolean => ['migrated', 'unknown'].includes(dataChangeOf(way));
 
 /** The first change of the data that is known to break the versions before it. */
 export const breakOf = ({ deployed }: WayBack): string | undefined =>
@@ -104,7 +106,7 @@ export function backupBefore({ deployed }: WayBack): string | null {
 }
 
 export const needsTrial = (way: WayBack): boolean =>
-  dataChangeOf(way) !== 'unchanged' &&
+  mayBeMigrated(way) &&
   breakOf(way) === undefined &&
   way.refusal === null &&
   !way.isSameVersion &&

@@ -44,8 +44,8 @@ const blameSchema = z.strictObject({
   revision: z.string(),
   lastGood: namedVersionSchema,
   risen: z.array(z.strictObject({ group: z.string(), share: z.number() })).readonly(),
-  /** What has happened to the data since the last good version, and the backup from before that. */
-  data: z.enum(['unchanged', 'migrated', 'unknown']),
+  /** What has happened to the data's schema since the last good version, and the backup from before that. */
+  data: z.enum(['none', 'unchanged', 'migrated', 'unknown']),
   backup: z.string().nullable(),
   isWithdrawn: z.literal(true).exactOptional(),
 });

@@ -31,16 +31,18 @@ export function remedyOf({ shown, advice }: Watch, code: string): string | undef
   return advice.command === undefined ? advice.text : `${advice.text}: ${advice.command}`;
 }
 
-export const correctionOf = ({ target, shown, blame }: Watch): string | undefined =>
-  blame?.isWithdrawn
-    ? `A false alarm: ${shown.because}. You can deploy it again. ` +
-      `idunn logs ${target} --access lists the failing requests.`
-    : undefined;
+export function correctionOf({ target, shown, blame }: Watch): string | undefined {
+  if (!blame?.isWithdrawn) return undefined;
+  const requests = `idunn logs ${target} --access lists the failing requests.`;
+  return blame.data === 'none'
+    ? `A false alarm: ${shown.because}. You can deploy it again. ${requests}`
+    : `Probably a false alarm: ${shown.because}. ${requests} Look at them before you deploy it again.`;
+}
 
 /** The commit that Idunn has rolled back by mistake. It gets one more try, so that no mistake repeats for ever. */
 export function retryOf({ blame, earlierBlame, operationId }: Watch): PollRetry | undefined {
   if (!blame?.isWithdrawn || earlierBlame !== null || operationId === null) return undefined;
   // The commit may have damaged the data for both versions, so a person decides whether it runs again.
-  if (blame.data !== 'unchanged') return undefined;
+  if (blame.data !== 'none') return undefined;
   return blame.revision === blame.lastGood.revision ? undefined : { commit: blame.revision, after: operationId };
 }

@@ -14,7 +14,15 @@ type Request<C = Command> = C extends Command ? Omit<C, 'operationId' | 'target'
 export type Ask = <T>(question: (engine: EngineApi, daemon: WatchingDaemon) => Promise<T | undefined>) => Promise<T>;
 
 const [TEXT, FLAG] = [{ type: 'string' }, { type: 'boolean' }] as const;
-const OPTIONS = { ref: TEXT, to: TEXT, from: TEXT, latest: FLAG, 'with-code': FLAG, 'no-restart': FLAG } as const;
+const OPTIONS = {
+  ref: TEXT,
+  to: TEXT,
+  from: TEXT,
+  verify: TEXT,
+  latest: FLAG,
+  'with-code': FLAG,
+  'no-restart': FLAG,
+} as const;
 const DONE: CommandResult = { succeeded: true, output: '' };
 
 const failure = ({ code, reason, remedy }: Refusal): CommandResult => ({
@@ -51,7 +59,8 @@ export class SimulatedCommands {
         return this.#submit({ kind, file, ...(values['with-code'] && { withCode: true }) });
       }
       case 'backup':
-        return this.#backUp();
+        if (values.verify === undefined) return this.#backUp();
+        return { succeeded: this.#machine.disk.backups.has(values.verify), output: '' };
       case 'env': {
         const saved = await this.#saveVariable(positionals[3] ?? '', values.from);
         return saved.succeeded && values['no-restart'] !== true ? this.#submit({ kind: 'restart' }) : saved;

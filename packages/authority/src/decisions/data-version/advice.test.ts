@@ -14,6 +14,8 @@ test('only a build whose deployment migrates is advised to deploy again', () => 
   const version = { revision: 'a', migratedBy: ['a'], lacks: [OLD.plan.source.commit] };
   assert.match(adviceOn(version, migrating)?.remedy ?? '', /^To migrate it, run: idunn up app --ref .* --ref a$/);
   assert.equal(adviceOn(version, OLD.plan), null);
+  const ofPackage = { ...migrating, package: { digest: 'sha256:b' } } as unknown as typeof migrating;
+  assert.match(adviceOn(version, ofPackage)?.remedy ?? '', /--ref sha256:b .* idunn rollback app --to a$/);
 });
 
 test('a rollback that fails for lack of its migrations is advised to deploy', () => {

@@ -20,7 +20,8 @@ export function adviceOn(version: DataVersion, live: Plan): Pick<Refusal, 'reaso
     return { reason: `It is unknown whether the restored data has the migrations of ${liveCommit}.`, remedy: migrate };
   }
   const belongs = `The restored data belongs to commit ${revision.slice(0, 12)}`;
-  const ownCode = `idunn up ${target} --ref ${revision}`;
+  // A registry finds a package by its tag or digest, and not by its commit.
+  const ownCode = live.package ? `idunn rollback ${target} --to ${revision}` : `idunn up ${target} --ref ${revision}`;
   if (!lacks.includes(source.commit)) {
     return { reason: `${belongs}, not to ${liveCommit}.`, remedy: `To deploy its own commit, run: ${ownCode}` };
   }

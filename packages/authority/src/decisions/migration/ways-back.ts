@@ -42,9 +42,10 @@ export const rollingBack = (target: string, { release }: { readonly release: str
 
 /**
  * The commands that restore a backup and then run `start`. Without the `down`, the newer build would start on the
- * restored database, and might migrate it again.
+ * restored database, and might migrate it again. The check comes first, so that a deleted backup stops nothing.
  */
 export const rollingBackWithData = (target: string, backup: string, start: string): string =>
+  `idunn backup ${target} --verify ${shellWord(backup)} && ` +
   `idunn down ${target} && ${restoring(target, backup)} && ${start}`;
 
 /** The command that lists the backups with their commits, and asks for one. Only the host knows which are kept. */
