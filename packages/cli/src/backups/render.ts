@@ -27,10 +27,6 @@ export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer,
   ];
 }
 
-/** A change of variables deploys the same commit again, so the commit that followed does not tell two backups apart. */
-const servedThen = ({ kind, revision }: Backups['backups'][number]): string =>
-  kind === 'migration' ? `, while ${short(revision)} served` : '';
-
 export function renderBackups(listed: Backups, style: Style): string[] {
   const { target, directory, schedule, backups, unreadable, unprotected } = listed;
   const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
@@ -42,13 +38,16 @@ export function renderBackups(listed: Backups, style: Style): string[] {
       bytes(one.bytes),
       one.stateSchema,
       one.actor,
+      short(one.revision) + versionNote(one),
       ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
       ...parts.map((name) => (one.parts?.find((part) => part.target === name)?.file ? 'yes' : 'no')),
-      one.reason === null ? one.file : `${one.file}  (${one.reason}${servedThen(one)})`,
+      one.reason === null ? one.file : `${one.file}  (${one.reason})`,
     ].map(printable),
   );
   const more = [...(showsOffsite ? ['off-site'] : []), ...parts.map((name) => `with ${name}`)];
-  const head = ['taken', 'kind', 'size', 'schema', 'by', ...more, 'file'].map((word) => style.dim(word));
+  const head = ['taken', 'kind', 'size', 'schema', 'by', 'data of commit', ...more, 'file'].map((word) =>
+    style.dim(word),
+  );
   const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
   return [
     ...(rows.length === 0 ? [none] : table([head, ...rows])),
