@@ -59,3 +59,9 @@ test('crashes an hour apart are no loop', async () => {
   await simulation.pass(10_000);
   assert.deepEqual(told(), []);
 });
+
+test('the only notice of a quick loop says that the app keeps exiting', async () => {
+  const { simulation } = await afterRuns(every(10, 4));
+  const details = simulation.told.flatMap((event) => (event.event === 'incident' ? event.detail : []));
+  assert.match(details.join('\n'), /^app has exited again and again.*$/);
+});

@@ -24,6 +24,9 @@ export function hasCrashedAgain({ target }: ContinuityEvidence, { charged, defer
   return start.bootId === restart.bootId ? start.monotonicMs > restart.monotonicMs : start.wallMs > restart.wallMs;
 }
 
+export const loopDetail = ({ target }: ContinuityEvidence): string =>
+  `${target.target} has exited again and again, and Idunn keeps restarting it`;
+
 /** Reports a loop until the service has run clearly longer than it did between its crashes. */
 export function crashLoop(e: ContinuityEvidence): Standing {
   const { record, now, target } = e;
@@ -34,8 +37,7 @@ export function crashLoop(e: ContinuityEvidence): Standing {
   const isFrequent = restartsMs.filter((atMs) => lastMs - atMs < CHARGED_SPAN_MS).length >= CHARGED_LIMIT;
   const longRuns = pausesMs.length + 1 - Math.max(1, record.streak);
   if (!isFrequent && longRuns < CRASH_LOOP.crashes - 1 && e.isLoopOpen !== true) return NO_LOOP;
-  const detail = `${target.target} has exited again and again, and Idunn keeps restarting it`;
-  const concerns = [{ code: 'restarted-too-often', detail }] as const;
+  const concerns = [{ code: 'restarted-too-often', detail: loopDetail(e) }] as const;
   const sinceRestartMs = now.monotonicMs - lastMs;
   if (e.process.kind === 'absent' && (e.isLoopOpen === true || sinceRestartMs < CHARGED_SPAN_MS)) {
     return { concerns, wakeAtMs: null };

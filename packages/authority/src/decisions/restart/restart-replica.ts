@@ -17,7 +17,7 @@ import { act } from '../steps/decision.ts';
 import { answerTo } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, decideBy, retryAfter, retryAtMs } from '../steps/steps.ts';
 import { immediateRestarts, LONG_RUN_MS, restartDelayMs } from './backoff.ts';
-import { afterLongRun, hasCrashedAgain, withCrashLoop } from './crash-loop.ts';
+import { afterLongRun, hasCrashedAgain, loopDetail, withCrashLoop } from './crash-loop.ts';
 import { KILLED_FOR_MEMORY, OUT_OF_MEMORY_NOTE, wasOutOfMemory } from './out-of-memory.ts';
 import {
   type Begin,
@@ -159,9 +159,12 @@ function backOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string, 
   const what = `the next restart, after ${record.streak} that did not last${why}`;
   const remedy = `idunn restart ${e.target.target} starts it at once; idunn logs ${e.target.target} shows why it ended`;
   const silent = unheard(e);
-  const code = silent === null && hasCrashedAgain(e, record) ? 'restarted-too-often' : 'admitted-process-lost';
+  const concern: Concern =
+    silent === null && hasCrashedAgain(e, record)
+      ? { code: 'restarted-too-often', detail: `${loopDetail(e)}; ${lost}` }
+      : { code: 'admitted-process-lost', detail: `${lost}${why}` };
   return rest({
-    concerns: [...held, { code, detail: `${lost}${why}` }],
+    concerns: [...held, concern],
     wait: silent === null ? { what, remedy } : awaitMachine(silent),
     wakeAtMs: held.length === 0 ? dueMs : Math.min(dueMs, nextLookMs(e)),
     attemptAtMs: dueMs,
