@@ -31,6 +31,16 @@ test('no backup of a bad commit’s restored data is advised', async () => {
   assert.equal((await simulate({ ...sequenceOf('compose', 1), episodes }, () => {})).fault, null);
 });
 
+test('a bad variable can be rolled back after a restore has taken away another commit’s column', async () => {
+  const sequence = sequenceOf('mysql', 69);
+  assert.equal((await simulate({ ...sequence, episodes: sequence.episodes.slice(0, 8) }, () => {})).fault, null);
+});
+
+test('a second deployment of the live release goes on after a crash, without a verdict on the incumbent', async () => {
+  const sequence = sequenceOf('sqlite', 78);
+  assert.equal((await simulate({ ...sequence, episodes: sequence.episodes.slice(0, 8) }, () => {})).fault, null);
+});
+
 for (const sequence of [sequenceOf('sqlite', 25), sequenceOf('postgres', 37)]) {
   test(`${sequence.store}: the advice works if the last good version is no longer kept`, async () => {
     const terminal: string[] = [];

@@ -27,9 +27,7 @@ export function* passContracts(
   const fits = compared === null || compared.verdicts.every(({ verdict }) => verdict === 'compatible');
   const unfit = old === null || fits ? null : whyRefused(tx, compared, old, subject);
   const breaks = tx.migration?.database?.breaksNew ?? [];
-  // A release that was first deployed on later data finds its additions missing from its own commit's backup.
-  const isOwnData = isRestoredFor(currentVersion(e), subject.revision) || repeatsRollback(tx, e);
-  if (breaks.length > 0 && !isOwnData) {
+  if (breaks.length > 0 && !isOwnData(tx, e, subject)) {
     // A command carries one pair, so this one covers the documents too.
     const pair = digestJson([subject.revision, breaks, compared?.pair ?? null]);
     if (allowed === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
@@ -40,6 +38,18 @@ export function* passContracts(
   const ids = compared.verdicts.map(({ id }) => id).join(', ');
   if (allowed === compared.pair) return `${tx.actor} allowed ${allowed}, a change of contracts: ${ids}`;
   return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
+}
+
+/**
+ * Whether the data is known to belong to this commit. A release that was first deployed on later data finds those
+ * additions missing after a restore, though it never needed them.
+ */
+function isOwnData(tx: TransactionRecord, e: DeployEvidence, { revision }: Deployable): boolean {
+  const version = currentVersion(e);
+  const isLiveOnIt = version.revision === revision && lastServed(e.target)?.revision === revision;
+  return (
+    (isLiveOnIt && !version.lacks.includes(revision)) || isRestoredFor(version, revision) || repeatsRollback(tx, e)
+  );
 }
 
 function* compare(

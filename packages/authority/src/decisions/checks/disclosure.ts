@@ -1,5 +1,6 @@
 import { type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Correlation } from '../../ports/observer-port.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, type VerdictStatus } from '../steps/evidence.ts';
@@ -19,6 +20,15 @@ export function verdictOf(word: Evidence<Correlation>, activation: string): Verd
   const { value: said } = word;
   if (said.activation !== activation || said.present === null) return unknown('the observer has not heard it yet');
   return seen(said.disagreements.length > 0 ? 'disagreed' : 'agreed');
+}
+
+/**
+ * The activation whose verdict counts for an admitted replica. The observer judges one activation of each incarnation,
+ * so a candidate of the same release takes the incumbent's place there.
+ */
+export function judgedActivation(word: Evidence<Correlation>, admitted: string, tx: TransactionRecord | null): string {
+  const candidate = tx !== null && 'launch' in tx.state ? tx.state.launch?.id : undefined;
+  return word.kind === 'seen' && candidate !== undefined && word.value.activation === candidate ? candidate : admitted;
 }
 
 export interface Disclosure {

@@ -1,4 +1,4 @@
-import { decideDisclosure, verdictOf, verdictUntilMs } from '../../decisions/checks/disclosure.ts';
+import { decideDisclosure, judgedActivation, verdictOf, verdictUntilMs } from '../../decisions/checks/disclosure.ts';
 import type { VerdictStatus } from '../../decisions/steps/evidence.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { TargetActor } from '../actor/actor.ts';
@@ -110,7 +110,8 @@ export class VerdictWatch {
       const body = actor.standing;
       if (body === null) continue;
       const { activation } = body.document;
-      const verdict = verdictOf(ports.observerFor(target).read(body.incarnation), activation);
+      const word = ports.observerFor(target).read(body.incarnation);
+      const verdict = verdictOf(word, judgedActivation(word, activation, actor.head));
       // A replica admitted during this connection was already seen Ready on it.
       const { bootId, monotonicMs } = body.admittedAt;
       const isNew = bootId === ports.clock.bootId && monotonicMs >= linkedAtMs;
