@@ -62,6 +62,7 @@ export { freePort, isFreePort, readMachine, stateRootOf } from './read-machine.t
 export { readSources } from './read-sources.ts';
 export { type AdditionOrder, addition, chooseServer } from './servers/addition.ts';
 export { isUnusedServer, whyNotInstalled } from './servers/read-machine.ts';
+export { withReleaseCommand } from './servers/release-command.ts';
 export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
 export { declaredServers, serverVariables } from './servers/variables.ts';
 export { firstPortOf, serverBinding } from './servers/write.ts';

@@ -1,10 +1,11 @@
 import { type Answer, answered, declined } from '@idunn/client';
-import { RECIPE, serverVariables } from '@idunn/init';
+import { RECIPE, serverVariables, withReleaseCommand } from '@idunn/init';
 import { shellQuoted } from '@idunn/install/shell';
 import { sudoCaller } from '@idunn/install/system';
 import { messageOf, type NamedServer, SERVERS } from '@idunn/kernel';
 import { type Context, openContext, refuse } from '../context.ts';
 import { type UpOptions, up } from '../deploy/up.ts';
+import { groupsOfDaemon } from '../doctor/programs.ts';
 import { down as takeDown } from '../down/down.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readPrograms } from '../edge/repository.ts';
@@ -12,10 +13,10 @@ import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import { targetIn, textAt } from '../init/again.ts';
 import { bindingFileOf } from '../init/drafts.ts';
-import { openWorkTree } from '../init/work-tree.ts';
+import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
-import { createUsers } from '../setup/target-users.ts';
+import { createUsers, setUpFleet } from '../setup/target-users.ts';
 
 export interface AddOptions extends UpOptions {
   readonly variable?: readonly string[];
@@ -35,6 +36,17 @@ export async function addServer(environment: Environment, app: string, server: N
   return exit.ok ? exit.value : refuse(environment, options.json ?? false, exit.refusal);
 }
 
+/** What the daemon needs of the app's work tree. With a database, the recipe gets the command that migrates it. */
+async function treeFor(environment: Environment, here: WorkTree, { kind }: NamedServer, options: AddOptions) {
+  const programs = await readPrograms((name) => environment.variable(name));
+  const facts = { ...here.facts, ...programs, ...(await groupsOfDaemon(await setUpFleet(environment, options))) };
+  const recipe = here.recipe ?? '';
+  return {
+    recipe: SERVERS[kind].store === null ? recipe : withReleaseCommand(recipe, facts),
+    found: serverVariables(facts, kind, kind),
+  };
+}
+
 async function add(context: Context, app: string, named: NamedServer, options: AddOptions): Promise<Answer<number>> {
   const { environment, client, located, json, style } = context;
   const noDaemon = await offerDaemon(context, options);
@@ -43,8 +55,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const opened = environment.caller ? answered(environment.caller.workTree) : await openWorkTree(environment);
   const here = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
   const [{ kind, version }, { variable = [], replace = false, port, reason }] = [named, options];
-  const facts = here && { ...here.facts, ...(await readPrograms((name) => environment.variable(name))) };
-  const tree = facts && { recipe: here.recipe ?? '', found: serverVariables(facts, kind, kind) };
+  const tree = here && (await treeFor(environment, here, named, options));
   const request = { kind, variables: [...variable], ...(version && { version }), ...(reason && { reason }) };
   const take = (step: 'prepare' | 'link' | 'undo') =>
     client.addServer(app, { ...request, operator: { step, replace, tree, ...(port && { port }) } });
@@ -82,6 +93,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const { title } = SERVERS[kind];
   const notes = [
     ...prepared.value.notes,
+    ...(isEdited && tree?.recipe !== here.recipe ? ['Each deployment now runs the recipe’s [release_command].'] : []),
     ...(startsEmpty ? [`The database is empty. idunn restore ${app} --from FILE loads a dump after the next up.`] : []),
     ...(moved ? [`It is empty. The old files are in ${moved.from}, until you delete them.`] : []),
   ];

@@ -66,3 +66,10 @@ export const separation = (): DoctorCheck =>
     'user separation',
     'only the daemon can report the users; services that share a user are not protected from each other',
   );
+
+/** Corrects a fact for `init`: under systemd the daemon has control groups, though this shell may have none. */
+export async function groupsOfDaemon(
+  site: { readonly unit: Unit } | null,
+): Promise<{ readonly controlGroups?: boolean }> {
+  return site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
+}

@@ -20,7 +20,7 @@ import { exists } from '@idunn/install/system';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { boundCluster } from '../bound.ts';
 import { type CommonOptions, refuse } from '../context.ts';
-import { controlGroups } from '../doctor/programs.ts';
+import { groupsOfDaemon } from '../doctor/programs.ts';
 import type { Environment } from '../edge/environment.ts';
 import { readPrograms } from '../edge/repository.ts';
 import { EXIT } from '../exit.ts';
@@ -107,8 +107,7 @@ async function initialise(
   // A server cannot read the laptop's repository.
   const options = { ...earlier, ...given, ...(environment.caller && { push: true }) };
   const site = await setUpFleet(environment, options);
-  // Under systemd the daemon has control groups, though this shell may have none.
-  const groups = site === null ? {} : { controlGroups: (await controlGroups(site.unit)).verdict === 'good' };
+  const groups = await groupsOfDaemon(site);
   const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
   const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
   const [all, wishes] = [{ ...facts, ...groups, ...engine }, wishesOf(words, options)];

@@ -8,7 +8,7 @@ import type { Framework } from './framework.ts';
 
 /** A release command migrates only a database that Idunn keeps. */
 export const keepsDatabase = (facts: Facts, wishes: Wishes): boolean =>
-  usesSqlite(facts) || findDatabase(facts, wishes) !== null;
+  wishes.hasServer === true || usesSqlite(facts) || findDatabase(facts, wishes) !== null;
 
 const usesSqlite = (facts: Facts): boolean =>
   sqliteSign(facts) !== null &&

@@ -23,7 +23,7 @@ export const drizzle: Framework = {
     const isServer = dialect === 'postgresql' && !/\bdriver\s*:/.test(config) && (variable !== undefined || !literal);
     const server = isServer ? databaseAt(facts, [variable], file, wishes) : null;
     const kept = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : server;
-    if (kept === null) return { postgres: null, doubts: [elsewhere(file, dialect)] };
+    if (kept === null && !wishes.hasServer) return { postgres: null, doubts: [elsewhere(file, dialect)] };
     const out = /\bout\s*:\s*["'](?:\.\/)?([^"']+?)\/?["']/.exec(config)?.[1] ?? 'drizzle';
     if (!facts.tracked.some((path) => path.startsWith(`${out}/`)))
       return { postgres: null, ...kept, doubts: [noMigrations(out)] };

@@ -11,7 +11,7 @@ export const knex: Framework = {
   detect: (facts) => (firstTracked(facts, CONFIGS) === null ? null : dependsOn(facts, 'knex')),
   settings(facts, wishes) {
     const migration = facts.tracked.find((path) => /(?:^|\/)migrations\/[^/]+\.[cm]?[jt]s$/.test(path));
-    if (migration === undefined || findDatabase(facts, wishes) === null) return {};
+    if (migration === undefined || (!wishes.hasServer && findDatabase(facts, wishes) === null)) return {};
     const file = firstTracked(facts, CONFIGS) ?? '';
     // A file without a connection only serves to write migrations.
     if (!/\b(?:client|connection|production|require|from)\b/.test(textOf(facts, file) ?? 'client')) return {};

@@ -35,7 +35,7 @@ export const prisma: Framework = {
     const generates = ['build', 'postinstall'].some((name) => scriptOf(facts, name)?.includes('prisma generate'));
     const generate = { id: 'generate', stage: 'build', argv: [...CLI, 'generate'], timeoutMs: 600_000 } as const;
     const built = { steps: generates ? [] : [generate], keepsDevelopmentPackages: true, postgres: null };
-    if (kept === null) return { ...built, doubts: [elsewhere(where)] };
+    if (kept === null && !wishes.hasServer) return { ...built, doubts: [elsewhere(where)] };
     const migration = facts.tracked.find((path) => path.endsWith('/migration.sql'));
     if (migration === undefined) return { ...built, ...kept, doubts: [NO_MIGRATIONS] };
     const releaseCommand = { argv: [...CLI, 'migrate', 'deploy'], because: `${migration} is committed` };

@@ -87,7 +87,8 @@ export function guessReleaseCommand(
   const because = found.because;
   const not = (why: string, remedy: string) => ({ guesses: [], doubts: [{ what: `${because}, ${why}`, remedy }] });
   if (!hasState) {
-    const remedy = 'Name its state with --state. For a database server, put the command before the start: A && B.';
+    const remedy =
+      'Name its state with --state, or get a database with idunn add. Else put the command before the start: A && B.';
     return not('and Idunn runs a release command only on state that it keeps', remedy);
   }
   if (!facts.controlGroups) {

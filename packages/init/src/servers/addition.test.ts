@@ -166,3 +166,15 @@ test('a store stays if it holds more than that file, or another variable names i
   for (const app of [directory, onSqlite(`${SQLITE_URL}\nCACHE_URL = ${SQLITE_URL}`)])
     assert.match(add({ ...app, kind: 'mysql' }).recipe ?? '', /id = "data"/);
 });
+
+test('a first database beside files may be migrated, by a shell too, and only with an undo', () => {
+  const recipe = `${RECIPE}\n[release_command]\ninterpreter = "sh"\n`;
+  const bindingWith = (lines: string, tree: AdditionOrder['tree']) => {
+    const bindings = new Map([['shop', `${BINDING}\n[state]\nroot = "/srv/shop"\n${lines}`]]);
+    return add({ kind: 'mysql', bindings, tree }).binding;
+  };
+  const granted = bindingWith('', { recipe, found: {} });
+  assert.match(granted, /require_undo = true\n[^]*transition = "migrate"\n[^]*\[interpreter\.sh\]/);
+  assert.match(bindingWith('require_undo = false\n', { recipe, found: {} }), /require_undo = false/);
+  assert.doesNotMatch(bindingWith('', { recipe }), /transition|interpreter/, 'I11: a commit grants nothing');
+});

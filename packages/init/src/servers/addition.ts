@@ -7,7 +7,14 @@ import { withRecipe } from '../write/image.ts';
 import { sectionsOf, textOfSections, valueAt, withKey } from '../write/sections.ts';
 import { type DataInFile, isFileValue, leaveSqlite, storesOf } from './sqlite.ts';
 import { serverValue } from './variables.ts';
-import { serverBinding, type WantedServer, type WrittenServer, withServer, withServerStore } from './write.ts';
+import {
+  serverBinding,
+  type WantedServer,
+  type WrittenServer,
+  withCommandGranted,
+  withServer,
+  withServerStore,
+} from './write.ts';
 
 export interface AdditionOrder extends NamedServer {
   readonly app: string;
@@ -162,10 +169,12 @@ export function addition(
   const names = [...new Set([...logins, ...moving])];
   const kept = left.value.recipe;
   const edited = kept === undefined || store === null ? kept : withServerStore(kept, server, names, id);
-  const linked = withServer(before, server, added, stateRoot);
+  const isFirst = store !== null && at(before, 'state', store) === undefined;
+  let linked = withServer(before, server, added, stateRoot);
+  // Only the operator's own work tree has `found`. A commit must not grant itself anything (I11).
+  if (store !== null && tree?.found && edited !== kept) linked = withCommandGranted(linked, tree.recipe);
   const binding = tree === null && edited !== undefined ? withRecipe(linked, () => edited) : linked;
   const lines = `[[state.store]] with id = "${id}", kind = "${store}", and ${names.join()} in required_environment`;
-  const isFirst = store !== null && at(before, 'state', store) === undefined;
   const notes = [...left.value.notes, ...(isFirst ? notesOn(edited, binding, lines) : [])];
   const variables = [...new Set([...known, ...names])];
   return answered({ server: text, binding, recipe: tree && (edited ?? null), variables, notes, isNewDatabase });

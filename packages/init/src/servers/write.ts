@@ -1,8 +1,18 @@
 // The binding of a server that Idunn runs, and what an app's files need to use it.
 
 import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
+import { isShellName } from '../guess/started.ts';
 import { stateText } from '../write/binding.ts';
-import { sectionsOf, textOfSections, valueIn, withItem, withKey, withSection, withTable } from '../write/sections.ts';
+import {
+  sectionsOf,
+  type TomlSection,
+  textOfSections,
+  valueIn,
+  withItem,
+  withKey,
+  withSection,
+  withTable,
+} from '../write/sections.ts';
 import { comment, keyOf, listOf, paragraphs, quoted } from '../write/toml.ts';
 
 export interface WantedServer extends NamedServer {
@@ -88,6 +98,8 @@ export function withServer(
     if (state !== undefined) sections = withSection(sections, state, () => false);
   }
   if (store !== null) {
+    if (valueIn(sections, 'state', store) === undefined)
+      sections = withDefault(sections, 'state', 'require_undo', true);
     // The lines of the database that this one replaces.
     sections = withKey(sections, 'state', 'own_database', null, '');
     sections = sections.map((one) =>
@@ -98,6 +110,19 @@ export function withServer(
     for (const [key, value] of Object.entries(values)) sections = withKey(sections, table, key, value, '');
   }
   return textOfSections(sections);
+}
+
+const withDefault = (sections: readonly TomlSection[], table: string, key: string, value: unknown) =>
+  valueIn(sections, table, key) === undefined ? withKey(sections, table, key, value, '') : sections;
+
+/** The app's binding with what the recipe's release command needs. It keeps what the operator has set. */
+export function withCommandGranted(binding: string, recipe: string): string {
+  const requests = sectionsOf(recipe);
+  if (!requests.some(({ name }) => name === 'release_command')) return binding;
+  const sections = withDefault(sectionsOf(binding), 'state', 'transition', 'migrate');
+  const shell = String(valueIn(requests, 'release_command', 'interpreter'));
+  if (!isShellName(shell)) return textOfSections(sections);
+  return textOfSections(withDefault(sections, `interpreter.${shell}`, 'path', `/bin/${shell}`));
 }
 
 /** The app's recipe with the server's store, unless it has one of that kind, and asking for these variables. */

@@ -16,7 +16,6 @@ const SERVICE = `app${process.pid}`;
 const CLIENTS = { sqlite: [], postgres: ['pg'], mysql: ['mysql2'] } as const;
 
 const RECIPE = 'deployment/idunn/recipe.toml';
-const RELEASE_COMMAND = '\n[release_command]\npath = "migrate.mjs"\ninterpreter = "node"\n';
 
 const DOCKERFILE = 'FROM node\nCOPY . /app\nCMD ["node", "/app/server.mjs"]\n';
 const COMPOSE_FILE = `services:
@@ -81,8 +80,6 @@ export async function goLive(scope: Scope, { store, seed, skipsIfUnchanged }: Se
   const { from: port } = await freePorts(seed);
   await project.must('init', '--target', SERVICE, '--port', `${port}`, '--health', '/health');
   if (store !== 'sqlite') await project.must('add', store, '--port', `${port + 1}`);
-  // `init` knows no MySQL store yet, so `add` asks the operator to name the command that creates the tables.
-  if (store === 'mysql') await workspace.edit(RECIPE, (text) => text + RELEASE_COMMAND);
   if (skipsIfUnchanged) {
     const withSkip = (text: string): string => text.replace(/^\[release_command\]\n/m, '$&skip_if_unchanged = true\n');
     await workspace.edit(RECIPE, withSkip);

@@ -67,7 +67,7 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
     variables: [...hosts, ...state.variables],
     generatedSecrets: name === null ? [] : [name],
     ...(health === null ? {} : { health }),
-    ...(migrates ? { releaseCommand: MIGRATE } : {}),
+    ...(migrates || wishes.hasServer ? { releaseCommand: MIGRATE } : {}),
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     doubts: [
@@ -132,7 +132,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
       ...(hasStatic && !isCollected ? [...make, collect] : []),
     ],
     ...(health === null ? {} : { health }),
-    ...(migrates ? { releaseCommand: MIGRATE } : {}),
+    ...(migrates || wishes.hasServer ? { releaseCommand: MIGRATE } : {}),
     stores: state.stores,
     asked: state.asked,
     postgres,

@@ -55,7 +55,7 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
       ...(hasAssets ? [step('assets', 'ruby', 'bin/rails', 'assets:precompile')] : []),
     ],
     ...(health === null ? {} : { health }),
-    ...(migrates ? { releaseCommand: { argv, because: 'Rails has migrations' } } : {}),
+    ...(migrates || wishes.hasServer ? { releaseCommand: { argv, because: 'Rails has migrations' } } : {}),
     scratch: ['tmp', 'log'],
     stores: state.stores,
     postgres,
