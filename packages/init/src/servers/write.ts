@@ -129,7 +129,7 @@ export function withCommandGranted(binding: string, recipe: string): string {
 export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[], id = STORE) {
   let sections = sectionsOf(recipe);
   if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
-    const stateless = sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/m, ''));
+    const stateless = sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/gm, ''));
     sections = withTable(stateless, `state.store#${id}`, { id, kind: store }, '');
   }
   for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');

@@ -122,7 +122,7 @@ export const authorityErrors = entries({
   'lease-row-unreadable': systemRetryable({
     reason: 'Idunn cannot read who has the lease.',
     remedy:
-      'Restore the missing or damaged files in the data directory, or, for PostgreSQL, start the server and run ' +
+      'Restore the missing or damaged files in the data directory, or start the database server and run ' +
       'idunn doctor. Waiting work then resumes. No version gets the lease until then.',
   }),
   'state-gone': systemRetryable({
