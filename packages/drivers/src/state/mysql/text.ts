@@ -13,3 +13,6 @@ const ESCAPES: Readonly<Record<string, string>> = { '\0': '\\0', '\n': '\\n', '\
 const ESCAPED = new RegExp(`[${Object.values(ESCAPES).join('')}]`, 'g');
 
 export const stringLiteral = (bytes: string): string => `'${bytes.replace(ESCAPED, (one) => ESCAPES[one] ?? one)}'`;
+
+/** Without an exponent, the server would read a decimal number. */
+export const doubleLiteral = (digits: string): string => (digits.includes('e') ? digits : `${digits}e0`);

@@ -110,6 +110,46 @@ for (const version of TESTED_MYSQL) {
       assert.match(String((await shop.dump()).warnings), /cannot bring back the generated values/);
     });
 
+    /** Expects one obstacle, and none after the statement in its remedy. */
+    async function followRemedy({ undo, url }: Awaited<ReturnType<typeof shopWith>>, reason: RegExp): Promise<void> {
+      const [obstacle = assert.fail('nothing is refused'), ...more] = must(await undo.outlook()).obstacles;
+      assert.match(obstacle.reason, reason);
+      assert.deepEqual(more, []);
+      await mysqlScriptAt(url, obstacle.remedy.replace(/^.*?: /, ''));
+      assert.deepEqual(must(await undo.outlook()).obstacles, []);
+    }
+
+    await t.test('an event whose variables a pause would change is an obstacle', async () => {
+      const shop = await shopWith("CREATE EVENT plain ON SCHEDULE AT '2037-01-01' DO DO 1");
+      const event = "CREATE EVENT mail ON SCHEDULE AT '2037-01-01' DO BEGIN DECLARE who text; END";
+      await mysqlAt(shop.url, event, 'ALTER DATABASE COLLATE latin1_bin');
+      await followRemedy(shop, /variables in the event mail/);
+    });
+
+    await t.test('an empty table keeps every digit of a default', async () => {
+      const tables = ['InnoDB', 'MyISAM'];
+      const columns =
+        'a float NOT NULL DEFAULT 1.0000001, b float NOT NULL DEFAULT -7654321, c float DEFAULT 0.12345678';
+      const shop = await shopWith(tables.map((one) => `CREATE TABLE ${one} (${columns}) ENGINE = ${one}`).join(';'));
+      const url = await shop.restore('defaults', (await shop.dump()).dump);
+      for (const table of tables) {
+        const query = `SELECT CONCAT_WS(',', a * 1e0, b * 1e0, c * 1e0) FROM ${table}`;
+        const found = await mysqlAt(url, `INSERT INTO ${table} VALUES ()`, query);
+        assert.deepEqual(found, [[1.000_000_1, -7_654_321, 0.123_456_78].map(Math.fround).join()]);
+      }
+    });
+
+    // MariaDB's JSON is a text.
+    if (version.product === 'MySQL') {
+      await t.test('a value in JSON that SQL cannot write is an obstacle', async () => {
+        const shop = await shopWith(`CREATE TABLE flag (b bit(3)); INSERT INTO flag VALUES (5);
+          CREATE TABLE audit SELECT JSON_OBJECT('old', b) AS doc, JSON_ARRAY(x'ff') AS fine FROM flag`);
+        await followRemedy(shop, /inside the JSON of audit\.doc/);
+        await mysqlAt(shop.url, "UPDATE audit SET doc = JSON_ARRAY(TIME '-200:00:00')");
+        await followRemedy(shop, /inside the JSON of audit\.doc/);
+      });
+    }
+
     await t.test('rows that end early are an error, and no shorter table', async () => {
       const query = "SELECT REPEAT('x', 999) FROM information_schema.COLLATIONS a, information_schema.COLLATIONS b";
       for (const kill of ['KILL', 'KILL QUERY', null]) {

@@ -4,6 +4,8 @@ import { isLoopback } from '@idunn/release';
 import { freeIn, noRoom } from '../server/room.ts';
 import type { MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';
+import { definitionOf } from './dump/definition.ts';
+import { mayBeInexact } from './dump/json.ts';
 import { rowsOf } from './dump/rows.ts';
 import { type DumpSource, type Inexact, withSource } from './dump/source.ts';
 import { columnsOf } from './dump/values.ts';
@@ -12,12 +14,15 @@ import { PIECE_BYTES } from './large-values.ts';
 import { userOf } from './logins.ts';
 import { programsIn } from './place.ts';
 import { whyBusy } from './restore.ts';
+import { collationOf } from './row.ts';
 import { tablesOf } from './tables.ts';
 
 const MIB = 1_048_576;
 const SPARE_BYTES = 64 * MIB;
 /** The types whose values can be larger than a packet. */
 const LONG_TYPE = /^(?:(?:medium|long)(?:text|blob)|json|geom.*|multi.*|linestring|polygon)$/;
+/** The database's collation has no effect on any other body of an event. */
+const USES_COLLATION = /\b(?:DECLARE|(?:collation|character_set)_database)\b/i;
 
 export const sizeOf = async (db: MysqlDatabase): Promise<number> =>
   (await tablesOf(db)).reduce((sum, { bytes, indexBytes }) => sum + bytes + indexBytes, 0);
@@ -25,7 +30,11 @@ export const sizeOf = async (db: MysqlDatabase): Promise<number> =>
 /** What an undo would meet. This reads every long value, so it runs while the service still serves. */
 export async function fullOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
   const outlook = await quickOutlook(db);
-  const inexact = [...(await withSource(db, null, tryRows)), ...(await keysFromOutside(db))];
+  const inexact = [
+    ...(await withSource(db, null, tryTables)),
+    ...(await keysFromOutside(db)),
+    ...(await eventsOfOtherCollation(db)),
+  ];
   return { ...outlook, obstacles: [...outlook.obstacles, ...inexact.map(obstacleOf)] };
 }
 
@@ -46,12 +55,17 @@ export async function quickOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
 const obstacleOf = ({ what, remedy }: Inexact): Refusal =>
   refusal('migration-backup-incomplete', `A restore cannot bring back ${what}.`, { remedy });
 
-/** Dumps the large rows of every table to nowhere. A rehearsal's copy may have lacked them. */
-async function tryRows(source: DumpSource): Promise<readonly Inexact[]> {
+/** Dumps what may be inexact, and discards the script. A rehearsal's copy may have lacked those rows. */
+async function tryTables(source: DumpSource): Promise<readonly Inexact[]> {
   for (const table of await tablesOf(source)) {
     const columns = await columnsOf(source, table.name);
+    await definitionOf(source, table.name, columns);
     const long = columns.filter(({ type }) => LONG_TYPE.test(type));
-    const where = long.map(({ name }) => `LENGTH(${quote(name)}) > ${PIECE_BYTES}`).join(' OR ') || 'FALSE';
+    const doubts = long.flatMap(({ name, kind }) => [
+      `LENGTH(${quote(name)}) > ${PIECE_BYTES}`,
+      ...(kind === 'json' ? [mayBeInexact(quote(name))] : []),
+    ]);
+    const where = doubts.join(' OR ') || 'FALSE';
     for await (const _ of rowsOf(source, table, columns, { where }));
   }
   return source.inexact;
@@ -67,7 +81,21 @@ async function keysFromOutside({ session, name }: MysqlDatabase): Promise<readon
   }));
 }
 
-/** These are no data. A refusal for a broken view would also stop the migration that mends it. */
+/** An event's variables have the collation that its database had at the last `ALTER EVENT`, and a pause is one. */
+async function eventsOfOtherCollation(db: MysqlDatabase): Promise<readonly Inexact[]> {
+  const query = `SELECT EVENT_NAME AS name, EVENT_DEFINITION AS body, DATABASE_COLLATION AS collation
+    FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ? AND STATUS = 'ENABLED'`;
+  const events = await db.session.query<Record<'name' | 'body' | 'collation', string>>(query, [db.name]);
+  const present = await collationOf(db);
+  return events
+    .filter(({ body, collation }) => collation !== present && USES_COLLATION.test(body))
+    .map(({ name, collation }) => ({
+      what: `the collation ${collation} of the variables in the event ${name}`,
+      remedy: `Give them the database’s ${present} now: ALTER EVENT ${quote(name)} ENABLE;`,
+    }));
+}
+
+/** What an undo changes beside the data. A refusal for a broken view would stop the migration that mends it. */
 async function lossesOf(db: MysqlDatabase): Promise<readonly string[]> {
   const app = userOf(db, 'app');
   const foreign = (await programsIn(db.session, db.name)).filter(({ definer }) => definer !== `${app}@%`);

@@ -40,16 +40,25 @@ async function exactColumn(source: DumpSource, table: string, column: DumpColumn
 
 async function exactDefault(source: DumpSource, table: string, column: DumpColumn, printed: string): Promise<string> {
   if (column.type === 'float') {
-    // A copy of the column has the rounded default too. The join has a row even if the table has none.
-    for (const from of [quote(table), `(SELECT 1) ${PROBE} LEFT JOIN ${quote(table)} ON FALSE`]) {
-      const [digits] = await firstRow(source, `SELECT DEFAULT(${quote(column.name)}) * 1e0 FROM ${from} LIMIT 1`);
-      if (digits) return `'${digits}'`;
-    }
+    const digits = await floatDefault(source, quote(table), quote(column.name));
+    if (digits) return `'${digits}'`;
+    const what = `every digit of the default of ${table}.${column.name}`;
+    source.inexact.push({ what, remedy: 'Make that column a DOUBLE, or add a row to the table.' });
   }
   // The default of a long type is an expression, which the server prints as it is.
   if (!printed.includes('?') || /text|blob/.test(column.type)) return printed;
   const [bytes] = await stored(source, table, column, ['DEFAULT']);
   return `_${column.charset ?? 'binary'} ${hexLiteral(bytes)}`;
+}
+
+/** Reads the default from the table itself, because a copy of the column has the rounded one too. */
+async function floatDefault(source: DumpSource, table: string, column: string): Promise<string | undefined> {
+  const [digits] = await firstRow(source, `SELECT DEFAULT(${column}) * 1e0 FROM ${table} LIMIT 1`);
+  if (digits) return digits;
+  // The server evaluates a constant condition even if the table has no row.
+  await source.session.query('SET @exact = NULL');
+  await source.session.query(`SELECT 1 FROM ${table} WHERE (@exact := DEFAULT(${column}) * 1e0) LIMIT 1`);
+  return (await firstRow(source, 'SELECT @exact'))[0];
 }
 
 /** What a temporary copy of the column holds after it is given each of these expressions. */

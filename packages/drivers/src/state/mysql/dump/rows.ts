@@ -3,13 +3,16 @@ import { PIECE_BYTES, Pieces, SHORT_BYTES } from '../large-values.ts';
 import type { RawRow } from '../raw-rows.ts';
 import type { MysqlTable } from '../tables.ts';
 import { stringLiteral, toBytes } from '../text.ts';
-import type { DumpSource } from './source.ts';
-import { type DumpColumn, literalOf, selected, withExactNumbers } from './values.ts';
+import { exactJson, jsonTypesOf, mayBeInexact } from './json.ts';
+import type { DumpSource, Inexact } from './source.ts';
+import { type DumpColumn, literalOf, selected } from './values.ts';
 
 type Column = Pick<DumpColumn, 'name' | 'kind'>;
 
 /** The tables of these engines show rows that lie elsewhere. A load would double them. */
 const BORROWING_ENGINES = /^(?:MRG_|FEDERATED|CONNECT|OQGRAPH|SPIDER|SPHINX)/i;
+/** The server makes a temporary table for each TIMESTAMP inside JSON, so a statement with those stays short. */
+const WITH_TABLES_BYTES = 16_384;
 const MIB = 1_048_576;
 
 export interface RowChoice {
@@ -62,7 +65,7 @@ async function checkGenerated(source: DumpSource, table: string, all: readonly D
   }
 }
 
-/** Returns the count of rows. */
+/** Yields the `INSERT`s for the rows that `clause` selects, and returns their count. */
 async function* inserts(
   source: DumpSource,
   table: string,
@@ -70,7 +73,10 @@ async function* inserts(
   clause: string,
 ): AsyncGenerator<string, number> {
   const head = toBytes(`INSERT INTO ${quote(table)} (${columns.map(({ name }) => quote(name)).join(', ')}) VALUES\n`);
-  const query = `SELECT ${columns.map(selected).join(', ') || '1'} FROM ${quote(table)} ${clause}`;
+  const documents = [...columns.entries()].filter(([, { kind }]) => kind === 'json');
+  const types = documents.map(([, { name }]) => jsonTypesOf(`${quote(table)}.${quote(name)}`));
+  const query = `SELECT ${[...columns.map(selected), ...types].join(', ') || '1'} FROM ${quote(table)} ${clause}`;
+  const inexactColumns = new Set<string>();
   let [count, neededBytes, waiting] = [0, 0, ''];
   function flush(): string {
     const statement = head + waiting;
@@ -87,20 +93,38 @@ async function* inserts(
       const values = isLarge
         ? yield* sendAhead(columns, row)
         : columns.map(({ kind }, at) => literalOf(kind, row[at] ?? null));
+      for (const [n, [at, { name }]] of documents.entries()) {
+        const json = exactJson(values[at] ?? '', row[at]?.toString('latin1') ?? '', String(row[columns.length + n]));
+        values[at] = json.sql;
+        if (!json.isExact) inexactColumns.add(name);
+      }
       waiting += `${waiting && ',\n'}(${values.join()})`;
-      if (isLarge || waiting.length > PIECE_BYTES) yield flush();
+      const hasTables = documents.some(([at]) => values[at]?.includes('JSON_TABLE('));
+      if (isLarge || waiting.length > (hasTables ? WITH_TABLES_BYTES : PIECE_BYTES)) yield flush();
     }
   }
   if (waiting !== '') yield flush();
-  if (neededBytes > source.packetBytes) {
-    const remedy = `Raise max_allowed_packet on the server to ${Math.ceil(neededBytes / MIB)}M.`;
-    source.inexact.push({ what: `the table ${table}, which has a value larger than max_allowed_packet`, remedy });
-  }
+  if (neededBytes > source.packetBytes) source.inexact.push(tooLarge(table, neededBytes));
+  for (const column of inexactColumns) source.inexact.push(typesInJson(table, column));
   return count;
 }
 
+const tooLarge = (table: string, neededBytes: number): Inexact => ({
+  what: `the table ${table}, which has a value larger than max_allowed_packet`,
+  remedy: `Raise max_allowed_packet on the server to ${Math.ceil(neededBytes / MIB)}M.`,
+});
+
+function typesInJson(table: string, name: string): Inexact {
+  const column = quote(name);
+  const update = `UPDATE ${quote(table)} SET ${column} = CAST(${column} AS CHAR) WHERE ${mayBeInexact(column)}`;
+  return {
+    what: `the SQL type of binary values, or of times of 24 hours or more, inside the JSON of ${table}.${name}`,
+    remedy: `Make them strings now, with the same text: ${update};`,
+  };
+}
+
 /** Yields the statements that send a row's long values. Returns an expression for each of its values. */
-function* sendAhead(columns: readonly Column[], row: RawRow): Generator<string, readonly string[]> {
+function* sendAhead(columns: readonly Column[], row: RawRow): Generator<string, string[]> {
   const pieces = new Pieces();
   const values: string[] = [];
   for (const [at, { kind }] of columns.entries()) {
@@ -108,9 +132,7 @@ function* sendAhead(columns: readonly Column[], row: RawRow): Generator<string, 
     if (value === null || value.length <= SHORT_BYTES) values.push(literalOf(kind, value));
     else {
       const bytes = yield* pieces.send(literalsOf(value));
-      values.push(
-        kind === 'json' ? withExactNumbers(`CONVERT(${bytes} USING utf8mb4)`, value.toString('latin1')) : bytes,
-      );
+      values.push(kind === 'json' ? `CONVERT(${bytes} USING utf8mb4)` : bytes);
     }
   }
   return values;

@@ -20,21 +20,20 @@ export async function* programsOf(
 ): AsyncGenerator<string> {
   const paused = list === 'events' ? await pausedEvents(source) : [];
   const collate = (collation: string): string => `ALTER DATABASE ${quote(source.name)} COLLATE ${collation}`;
-  for (const { kind, name } of await source.session.query<Record<'kind' | 'name', string>>(LISTS[list], [
-    source.name,
-  ])) {
+  const programs = await source.session.query<Record<'kind' | 'name', string>>(LISTS[list], [source.name]);
+  for (const { kind, name } of programs) {
     const [, mode, ...rest] = await firstRow(source, `SHOW CREATE ${kind} ${quote(name)}`);
-    const [zone, printed, charset = '', collation, then = ''] = kind === 'EVENT' ? rest : ['+00:00', ...rest];
+    const [zone, printed, charset = '', collation, createdUnder = ''] = kind === 'EVENT' ? rest : ['+00:00', ...rest];
     if (!printed) throw new Error(`the administrator may not read the ${kind.toLowerCase()} ${name}`);
     yield `SET sql_mode = '${mode}', time_zone = '${zone}', NAMES utf8mb4`;
     yield toBytes(`DROP ${kind} IF EXISTS ${quote(name)}`);
     yield `SET character_set_client = ${charset}, collation_connection = ${collation}`;
-    if (then !== databaseCollation) yield collate(then);
+    if (createdUnder !== databaseCollation) yield collate(createdUnder);
     const statement = await inCharset(source, printed, kind, charset);
     const text = paused.some((event) => event.name === name) ? resumed(statement) : statement;
     // A body has semicolons, and may end in a comment.
     yield `DELIMITER ;;\n${text}\n;;\nDELIMITER `;
-    if (then !== databaseCollation) yield collate(databaseCollation);
+    if (createdUnder !== databaseCollation) yield collate(databaseCollation);
   }
 }
 

@@ -1,5 +1,5 @@
 import { quote } from '../connection.ts';
-import { fromBytes, stringLiteral, toBytes } from '../text.ts';
+import { doubleLiteral, stringLiteral } from '../text.ts';
 import type { DumpSource } from './source.ts';
 
 /** How the values of a column are read and written, so that they come back bit for bit. */
@@ -48,9 +48,6 @@ export function selected({ name, kind }: Pick<DumpColumn, 'name' | 'kind'>): str
   return kind === 'choice' ? `CAST(${column} AS UNSIGNED)` : column;
 }
 
-/** Without an exponent, the server would read a decimal number. */
-const doubleLiteral = (digits: string): string => (digits.includes('e') ? digits : `${digits}e0`);
-
 export function literalOf(kind: ValueKind, value: Buffer | null): string {
   if (value === null) return 'NULL';
   const bytes = value.toString('latin1');
@@ -62,43 +59,9 @@ export function literalOf(kind: ValueKind, value: Buffer | null): string {
     case 'double':
       return doubleLiteral(bytes);
     case 'text':
+    case 'json':
       return stringLiteral(bytes);
     case 'bytes':
       return `_binary${stringLiteral(bytes)}`;
-    case 'json':
-      return withExactNumbers(stringLiteral(bytes), bytes);
   }
-}
-
-/** A number that MySQL's JSON parser may change: it drops the last zero of 1.10, and rounds long ones wrongly. */
-const FRAGILE = /(?:^|[ [])-?(?:\d+\.\d+0|[\d.]{17,}|[\d.]+e-?\d+)(?=$|[,\]}])/;
-
-class FragileNumber {
-  readonly literal: string;
-
-  constructor(digits: string) {
-    // MySQL prints a double in its shortest form. So any other form was a DECIMAL, or an integer.
-    const shortest = Number(digits).toExponential();
-    const significant = (text: string): string => text.replace(/e.*|\D/g, '').replace(/^0+|0+$/g, '');
-    const isDouble = /\.(?:0|\d*[1-9])$/.test(digits) && significant(digits) === significant(shortest);
-    this.literal = isDouble ? doubleLiteral(digits) : digits;
-  }
-}
-
-function* replacementsIn(value: unknown, path: string): Iterable<string> {
-  if (value instanceof FragileNumber) yield `,${stringLiteral(toBytes(path))},${value.literal}`;
-  else if (typeof value === 'object' && value !== null) {
-    for (const [key, inner] of Object.entries(value))
-      yield* replacementsIn(inner, Array.isArray(value) ? `${path}[${key}]` : `${path}.${JSON.stringify(key)}`);
-  }
-}
-
-/** Wraps the expression for a JSON text, so that the SQL parser reads its fragile numbers again. */
-export function withExactNumbers(expression: string, json: string): string {
-  if (!FRAGILE.test(json)) return expression;
-  const document: unknown = JSON.parse(fromBytes(json), (_key, value: unknown, { source = '' } = {}) =>
-    typeof value === 'number' && FRAGILE.test(source) ? new FragileNumber(source) : value,
-  );
-  const replacements = [...replacementsIn(document, '$')].join('');
-  return replacements === '' ? expression : `JSON_REPLACE(${expression}${replacements})`;
 }

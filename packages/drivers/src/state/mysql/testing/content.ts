@@ -18,7 +18,7 @@ const IGNORED = [
   / CHARACTER SET \w+(?= COLLATE)/g,
   // A view loses the name of its own database before a function.
   /`shop`\.(?=`\w+`\()/g,
-  // A paused event takes the database's present collation.
+  // A paused event takes the database's present collation. If that has an effect, it is an obstacle.
   /"DATABASE_COLLATION":"\w+"(?<="STATUS":"ENABLED".*)/g,
 ];
 
@@ -46,6 +46,10 @@ export function mysqlContent(url: string): Promise<readonly string[]> {
   });
 }
 
+/** The text of a JSON document does not show the SQL types of its values. */
+const typesAt = (column: string, path: string): string => `(SELECT JSON_ARRAYAGG(JSON_TYPE(found))
+  FROM JSON_TABLE(${column}, '${path}' COLUMNS (found json PATH '$')) inside)`;
+
 async function describe(session: Session, table: string, type: string): Promise<readonly Row[]> {
   const columns = await session.query<Record<'Field' | 'Type' | 'Default' | 'Extra', string>>(`DESCRIBE ${table}`);
   const values = columns.flatMap(({ Field, Type, Default, Extra }) => {
@@ -54,6 +58,8 @@ async function describe(session: Session, table: string, type: string): Promise<
       /^(?:float|double)/.test(Type) ? `CAST(${value} AS DOUBLE)` : `CONCAT(LENGTH(${value}), ' ', CRC32(${value}))`,
     );
   });
+  const documents = columns.filter(({ Type }) => Type === 'json').map(({ Field }) => `${table}.${quote(Field)}`);
+  values.push(...documents.flatMap((one) => ['$', '$**.*', '$**[*]'].map((path) => typesAt(one, path))));
   const versions = type === 'SYSTEM VERSIONED' ? 'FOR SYSTEM_TIME ALL' : '';
   // The checksum reads the stored bytes. Those of a JSON or a virtual column may differ for one value.
   const isSummed = !columns.some(({ Type, Extra }) => Type === 'json' || Extra.includes('VIRTUAL'));

@@ -205,12 +205,32 @@ const OF_MARIADB = {
   },
 };
 
+/** An audit trigger puts a row's columns into JSON like this. */
+const TYPED = ['day', 'span', 'at', 'stamp', 'price', 'whole', 'id', 'big', 'raw', 'ratio', 'CONCAT(day)'];
+const insertAlone = (value: string): string =>
+  `INSERT INTO audit (v) SELECT JSON_EXTRACT(JSON_ARRAY(${value}), '$[0]') FROM typed`;
+const OF_MYSQL = {
+  'SQL values in JSON': {
+    owner: `SET sql_mode = 'ALLOW_INVALID_DATES';
+      CREATE TABLE typed (day date, span time(3), at datetime(6), stamp timestamp(2) NULL, price decimal(8,1),
+        whole decimal(30), id int unsigned, big bigint, raw varbinary(300), ratio double);
+      INSERT INTO typed VALUES (); INSERT INTO typed VALUES (0, 0, 0, 0, 0, 0, 0, 4294967295, '', 0),
+        ('2026-02-30', '-23:59:00.5', '2026-00-00', '2026-03-29 02:30:00.25', 1.5, 7, 3, 4294967296,
+          ${ALL_BYTES}, 1.5);
+      CREATE TABLE audit (n json, v json);
+      ${TYPED.map(insertAlone).join(';')};
+      INSERT INTO audit SELECT JSON_ARRAY(JSON_ARRAY(JSON_ARRAY(${TYPED.join()}), id), JSON_ARRAY(day), price),
+        JSON_OBJECT('10', day, 'b', JSON_OBJECT('*', JSON_OBJECT('', at), 'é": [', id), '9', ratio, 'none', NULL,
+          'list', JSON_ARRAY(JSON_OBJECT(), JSON_OBJECT('\\\\', price, '\\n', span))) FROM typed`,
+  },
+};
+
 /** For the database `shop`. */
 export function mysqlSituations({ product, major }: TestedMysql): Situations {
   const own = product === 'MariaDB' ? MARIADB_TYPES : major >= 9 ? MYSQL_9_TYPES : [];
   return {
     types: { owner: tablesWith('type', [...TYPES, ...own]) },
     ...BOTH,
-    ...(product === 'MariaDB' && OF_MARIADB),
+    ...(product === 'MariaDB' ? OF_MARIADB : OF_MYSQL),
   };
 }
