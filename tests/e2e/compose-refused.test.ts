@@ -29,6 +29,34 @@ test('a new major version of PostgreSQL is stopped on the copy, with its message
   assert.equal(await shown(project), 'one: first');
 });
 
+/** As Alembic does, the migration refuses data that a later version has migrated. */
+function withMigration(version: number, then = 'true'): string {
+  const script = `[ ! -e /entries/v${version + 1} ] && touch /entries/v${version} && ${then}`;
+  const web = `  web:
+    environment: [MODE]
+    depends_on: { extra: { condition: service_completed_successfully } }
+`;
+  const migration = `{ image: busybox, volumes: ["entries:/entries"], command: [sh, -c, "${script}"] }`;
+  return withService(migration).replace('  web:\n', web);
+}
+
+test('after a rollback, a variable can change, and a bad migration is still stopped on the copy', {
+  skip,
+}, async (t) => {
+  const project = await liveGuestbook(t, { 'compose.yaml': withMigration(1) });
+  await project.commit({ 'compose.yaml': withMigration(2) });
+  await project.must('up', 'guestbook');
+  await project.must('rollback', 'guestbook');
+  await project.must('env', 'set', 'guestbook', 'MODE=quiet');
+  const before = await project.containers();
+  assert.match(await docker('exec', before['web']?.id ?? '', 'env'), /MODE=quiet/);
+  await project.commit({ 'compose.yaml': withMigration(3, 'rm /entries/all && false') });
+  const { code, out, err } = await project.idunn('up', 'guestbook');
+  assert.notEqual(code, 0, err + out);
+  assert.deepEqual(await project.containers(), before, 'no live container was touched');
+  assert.equal(await shown(project), 'one: first');
+});
+
 test('I11: a compose file gets nothing of the machine that the binding does not grant', { skip }, async (t) => {
   const decoy = hostFile('decoy');
   await mkdir(decoy);

@@ -10,11 +10,10 @@ export {
   currentVersion,
   type DataRecords,
   isBeingRestored,
-  needsDeployment,
 } from './decisions/data-version/version.ts';
 export { decide } from './decisions/decide.ts';
 export { shellWord } from './decisions/migration/cut.ts';
-export { migrationFor, stateIn } from './decisions/migration/preparing.ts';
+export { hasMigrated, migrationFor, stateIn } from './decisions/migration/preparing.ts';
 export { rollingBack, rollingBackWithData } from './decisions/migration/ways-back.ts';
 export { stampOfEpoch } from './decisions/region/home.ts';
 export { decideContinuity } from './decisions/restart/continuity.ts';

@@ -5,9 +5,9 @@ import {
   chooseRelease,
   currentVersion,
   flipsOf,
+  hasMigrated,
   isSamePlan,
   migrationFor,
-  needsDeployment,
   type ReleasesApi,
   stateIn,
   type TargetRecord,
@@ -107,10 +107,12 @@ export function releaseParts(
       const state = last?.state?.root === plan.state.root && last.machine === plan.machine ? last.state : plan.state;
       const rows = await on(plan).lease.read(state);
       if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };
-      const isOnDuty = record.admitted !== null && last !== undefined && isSamePlan(plan, last);
+      const found = rows.kind === 'seen' ? stateIn(state, rows.value) : null;
+      const live = record.admitted && { ...record.admitted, isSamePlan: last !== undefined && isSamePlan(plan, last) };
       const dataVersion = await readRecord(store, 'data-version', plan.target);
-      const isCurrent = isOnDuty && !needsDeployment(currentVersion({ target: record, dataVersion }), plan);
-      const chosen = migrationFor(record, plan, rows.kind === 'seen' ? stateIn(state, rows.value) : null, isCurrent);
+      const isCurrent =
+        live !== null && hasMigrated(currentVersion({ target: record, dataVersion }), plan, live, found);
+      const chosen = migrationFor(record, plan, found, isCurrent);
       if (!chosen.ok) return { migration: null, refusal: chosen.refusal };
       if (chosen.value === null) return { migration: null, refusal: null };
       const { kind, from, to, migrations } = chosen.value;

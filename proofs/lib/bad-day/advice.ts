@@ -5,13 +5,17 @@ const VERB = /up|down|rollback|restart|restore|env (?:un)?set|backup(?= \S+ --ve
 const COMMAND = `idunn (?:${VERB}) (?:app\\d*|SERVICE)(?: (?:${ARGUMENT}))*`;
 const CHAIN = new RegExp(`${COMMAND}(?:,? (?:&& |and |then |run )*${COMMAND})*`);
 
-/** The first thing that a text tells its reader to type, as the words of each command. `typed` led to the text. */
+/** A person follows this advice only if the app does not fit its data. */
+export const IF_IT_FAILS = /If commit \w+ fails on it, .*/g;
+
+/** The first thing that a text and each of its warnings tell the reader to type. `typed` led to the text. */
 export function adviceIn(text: string, typed: readonly string[] = []): readonly (readonly string[])[] {
   // With only one release, Idunn can name no other commit.
   if (text.includes('has no earlier release.')) return [];
   const option = /\bAdd (--[a-z-]+)/.exec(text)?.[1];
   if (option !== undefined) return [[...typed, option]];
-  const commands = CHAIN.exec(text)?.[0].match(new RegExp(COMMAND, 'g')) ?? [];
+  const chains = new Set(text.split('warning: ').flatMap((part) => CHAIN.exec(part)?.[0] ?? []));
+  const commands = [...chains].flatMap((chain) => chain.match(new RegExp(COMMAND, 'g')) ?? []);
   return commands.map((command) =>
     command
       .replace(/[.,;:)]+$/, '')

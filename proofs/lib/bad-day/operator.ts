@@ -1,4 +1,4 @@
-import { adviceIn } from './advice.ts';
+import { adviceIn, IF_IT_FAILS } from './advice.ts';
 import type { ListedBackup } from './ledger.ts';
 import { type FaultKind, noCounts, type Report } from './report.ts';
 import type { Episode, Sequence, Step } from './sequence.ts';
@@ -142,7 +142,9 @@ class Operator {
    * A restore without a file asks for a backup. The operator takes the newest of the commit that the text names last.
    */
   async #read(text: string, typed?: Words): Promise<readonly Words[]> {
-    const advice = adviceIn(text, typed);
+    const unconditional = text.replaceAll(IF_IT_FAILS, '');
+    const fails = unconditional !== text && (await this.#askApp())?.fits !== true;
+    const advice = adviceIn(fails ? text : unconditional, typed);
     const [first] = advice;
     if (first?.[0] !== 'restore' || first.includes('--from') || first.includes('--latest')) return advice;
     const backups = await this.#wholeBackups();

@@ -11,6 +11,8 @@ export interface Code {
   /** Each has the number of the version that brought it. */
   readonly migrations: readonly { readonly id: number; readonly kind: MigrationKind }[];
   readonly bug: Bug | null;
+  /** Its migration fails on data with a migration that it does not know. */
+  readonly refusesNewerData?: boolean;
 }
 
 export const FIRST_CODE: Code = { version: 1, migrations: [], bug: null };

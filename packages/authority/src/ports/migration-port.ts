@@ -37,6 +37,8 @@ export interface StateChange {
   readonly isSkippable?: true;
   /** The operator accepts that data is left behind. Only set with the trait `keepsUnchanged`. */
   readonly newState?: true;
+  /** A later commit has migrated the data, so the incumbent's migrations may refuse it. Set as `newState` is. */
+  readonly isIncumbentBehind?: true;
   /** For the start on the migrated copy, unless every release is compared. */
   readonly replay?: ConfinedReplay;
 }

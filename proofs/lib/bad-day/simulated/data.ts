@@ -22,7 +22,13 @@ export const fits = ({ migrations }: Code, { columns }: Data): boolean =>
 
 export const showsPage = (code: Code, data: Data): boolean => fits(code, data) && code.bug !== 'page';
 
-export function migrate({ migrations }: Code, data: Data, place: 'live' | 'copy'): { data: Data; succeeded: boolean } {
+export function migrate(
+  { migrations, refusesNewerData }: Code,
+  data: Data,
+  place: 'live' | 'copy',
+): { data: Data; succeeded: boolean } {
+  const isNewer = data.applied.some((applied) => migrations.every(({ id }) => id !== applied));
+  if (isNewer && refusesNewerData) return { data, succeeded: false };
   let now = data.columns.length === 0 ? { ...data, columns: [bodyAfter([])] } : data;
   for (const [index, { id, kind }] of migrations.entries()) {
     if (now.applied.includes(id)) continue;

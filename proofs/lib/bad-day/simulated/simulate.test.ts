@@ -41,6 +41,21 @@ test('a second deployment of the live release goes on after a crash, without a v
   assert.equal((await simulate({ ...sequence, episodes: sequence.episodes.slice(0, 8) }, () => {})).fault, null);
 });
 
+test('a variable can change after a rollback, though the old migration refuses the newer data', async () => {
+  const episodes: Episode[] = [
+    [{ kind: 'commit', migration: 'add' }],
+    [{ kind: 'rollback' }],
+    [{ kind: 'variable', isBad: false }],
+  ];
+  for (const store of STORES)
+    assert.equal((await simulate({ ...sequenceOf(store, 2), episodes }, () => {})).fault, null);
+});
+
+test('a backup from after a rollback that broke the app names the commit that fits it', async () => {
+  const sequence = sequenceOf('compose', 121);
+  assert.equal((await simulate({ ...sequence, episodes: sequence.episodes.slice(0, 6) }, () => {})).fault, null);
+});
+
 for (const sequence of [sequenceOf('sqlite', 25), sequenceOf('postgres', 37)]) {
   test(`${sequence.store}: the advice works if the last good version is no longer kept`, async () => {
     const terminal: string[] = [];

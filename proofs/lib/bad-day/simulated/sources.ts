@@ -53,7 +53,7 @@ export class Sources {
   commit(code: Code): void {
     const ref = `${code.bug === 'start' ? 'exits-at-start' : 'good'}/${code.version}`;
     this.#head = commitOf(SERVICE, ref);
-    this.#commits.set(this.#head, code);
+    this.#commits.set(this.#head, { ...code, refusesNewerData: this.#sequence.seed % 2 === 0 });
     this.#world.refs.set(this.#head, ref);
   }
 

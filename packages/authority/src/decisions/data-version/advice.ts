@@ -4,13 +4,15 @@ import type { DataVersion } from '../../records/data-version.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { currentVersion, migratesInDeployment, needsDeployment } from './version.ts';
+import { currentVersion, isBehindData, migratesInDeployment, needsDeployment } from './version.ts';
+
+export type DataAdvice = Pick<Refusal, 'reason' | 'remedy'>;
 
 /**
  * What to do if the live build may not fit the data; `null` if nothing suggests that. Each command names its commit,
  * because the head of the branch may be the one that the operator has fled from.
  */
-export function adviceOn(version: DataVersion, live: Plan): Pick<Refusal, 'reason' | 'remedy'> | null {
+export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   if (!needsDeployment(version, live)) return null;
   const { revision, migratedBy, lacks } = version;
   const { target, source } = live;
@@ -28,6 +30,17 @@ export function adviceOn(version: DataVersion, live: Plan): Pick<Refusal, 'reaso
   return {
     reason: `${belongs}, and ${liveCommit} has not migrated it.`,
     remedy: `${migrate} ; to run the code that belongs to it: ${ownCode}`,
+  };
+}
+
+/** A backup names the commit that served, but not whether that commit worked on a later one's migrations. */
+export function adviceIfBehind(target: string, version: DataVersion, commit: string): DataAdvice | null {
+  const [later] = version.migratedBy;
+  if (later === undefined || !isBehindData(version, commit)) return null;
+  const name = `commit ${commit.slice(0, 12)}`;
+  return {
+    reason: `This backup is from after a rollback to ${name}, and keeps any migration of commit ${later.slice(0, 12)}.`,
+    remedy: `If ${name} fails on it, restore an earlier backup, or run: idunn up ${target} --ref ${later}`,
   };
 }
 

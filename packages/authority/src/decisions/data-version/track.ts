@@ -8,7 +8,7 @@ import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision, Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { adviceOn } from './advice.ts';
+import { adviceIfBehind, adviceOn, type DataAdvice } from './advice.ts';
 import {
   asOf,
   currentVersion,
@@ -27,10 +27,24 @@ export function withDataVersion(tx: TransactionRecord, e: DeployEvidence, decisi
   if (version === known || canonicalJson(version) === canonicalJson(known)) return decision;
   const value: DataVersionRecord = { schema: 'idunn.data-version/v1', target: tx.target, asOf: asOf(after), version };
   const extra = [...(decision.extra ?? []), { kind: 'data-version', id: tx.target, value } as const];
-  const live = isRestored(tx, decision) || tx.request.kind === 'rollback' ? onDuty(after) : null;
-  const advice = live !== null && decision.cut?.transaction !== tx.id && adviceOn(version, planOf(e, live.plan));
+  const advice = adviceAfter(tx, e, decision, version);
   const warning = advice && { warnings: [...(decision.warnings ?? []), `${advice.reason}\n${advice.remedy}`] };
   return { ...decision, extra, ...warning };
+}
+
+/** A restore or a rollback may pair code and data that do not fit. */
+function adviceAfter(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+  decision: Persist,
+  version: DataVersion,
+): DataAdvice | null {
+  const isRestore = isRestored(tx, decision);
+  if ((!isRestore && tx.request.kind !== 'rollback') || decision.cut?.transaction === tx.id) return null;
+  const live = onDuty({ ...e.target, ...decision.target });
+  const advice = live && adviceOn(version, planOf(e, live.plan));
+  const starting = decision.followedBy?.ref ?? live?.revision;
+  return advice ?? (isRestore && starting !== undefined ? adviceIfBehind(tx.target, version, starting) : null);
 }
 
 const isRestored = ({ request }: TransactionRecord, { result }: Persist): boolean =>

@@ -77,6 +77,13 @@ export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, pl
   return migratesInDeployment(plan) || migratedBy.includes(commit);
 }
 
+/**
+ * Whether this commit serves data that a later one has migrated, as after a rollback. Its own migrations must not run
+ * then, because many tools refuse a database with migrations that they do not know.
+ */
+export const isBehindData = ({ revision, migratedBy, lacks }: DataVersion, commit: string): boolean =>
+  revision === commit && migratedBy.length > 0 && migratedBy[0] !== commit && !lacks.includes(commit);
+
 /** Whether the data was restored from a backup of this commit, and no other commit has migrated it since. */
 export function isRestoredFor({ restore, migratedBy }: DataVersion, commit: string): boolean {
   return restore?.migratedBy[0] === commit && migratedBy[0] === commit;

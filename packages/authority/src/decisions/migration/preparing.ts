@@ -1,6 +1,8 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type Plan, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
+import type { StateChange } from '../../ports/migration-port.ts';
+import type { DataVersion } from '../../records/data-version.ts';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
@@ -8,7 +10,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitRestart, blockedBy, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { replayInRehearsal } from '../candidate/replaying.ts';
 import { prepareStop } from '../candidate/stopping.ts';
-import { currentVersion, needsDeployment } from '../data-version/version.ts';
+import { currentVersion, isBehindData, needsDeployment } from '../data-version/version.ts';
 import { passFirstDatabase } from '../database/first.ts';
 import { repeatsRollback } from '../operator/restore-code.ts';
 import { arrivedSchemas } from '../region/home.ts';
@@ -32,13 +34,27 @@ export function* planMigration(
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // A new state may have no tables, even for the build that runs now.
-  const isLive = onDuty(e.target)?.plan === digest && !asksForNewState(tx);
-  const isCurrent = (isLive && !needsDeployment(currentVersion(e), plan)) || repeatsRollback(tx, e);
+  const live = asksForNewState(tx) ? null : onDuty(e.target);
+  const isMigrated =
+    live !== null && hasMigrated(currentVersion(e), plan, { ...live, isSamePlan: live.plan === digest }, found);
+  const isCurrent = isMigrated || repeatsRollback(tx, e);
   const chosen = migrationFor(e.target, plan, found, isCurrent);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
   if (arrivedSchemas(e.target, e.home) === undefined) yield* failOn(whyForeign(tx, e, plan));
   return rehearsalOnly(plan, found);
+}
+
+/** Whether the data needs no release command of this plan. New settings run it again, but not after a rollback. */
+export function hasMigrated(
+  version: DataVersion,
+  plan: Plan,
+  live: { readonly revision: string; readonly isSamePlan: boolean },
+  found: FoundState | null,
+): boolean {
+  if (live.isSamePlan) return !needsDeployment(version, plan);
+  const hasSameStores = found !== null && plan.state !== null && layoutOf(found.state) === layoutOf(plan.state);
+  return hasSameStores && live.revision === plan.source.commit && isBehindData(version, live.revision);
 }
 
 /**
@@ -168,11 +184,10 @@ export function* rehearseMigration(
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
   const incumbent = incumbentOn(e, plan);
   const maySkip = isSkippable(e, plan, migration);
-  const anew = asksForNewState(tx) && traitsOf(plan.state).keepsUnchanged && ({ newState: true } as const);
   const asked = {
     ...effect,
     ...asks,
-    ...anew,
+    ...(traitsOf(plan.state).keepsUnchanged && flagsForProject(tx, e)),
     ...(incumbent && { incumbent }),
     ...(maySkip && { isSkippable: maySkip }),
   };
@@ -186,6 +201,17 @@ export function* rehearseMigration(
   const warnings = [...(passed.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };
   yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
+}
+
+function flagsForProject(
+  tx: TransactionRecord,
+  e: DeployEvidence,
+): Pick<StateChange, 'newState' | 'isIncumbentBehind'> {
+  const live = onDuty(e.target);
+  return {
+    ...(asksForNewState(tx) && { newState: true }),
+    ...(live !== null && isBehindData(currentVersion(e), live.revision) && { isIncumbentBehind: true }),
+  };
 }
 
 export const forecast = (migration: Migration): string =>

@@ -229,6 +229,7 @@ export interface EffectShapes extends SiteEffectShapes {
         incumbent?: Pick<Deployable, 'plan' | 'release'>;
         isSkippable?: true;
         newState?: true;
+        isIncumbentBehind?: true;
         replay?: ReplayAsks;
       };
     answers: MigrationRehearsal & { tookMs: number };

@@ -30,10 +30,14 @@ export async function migration(
   const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
   if (effect.kind === 'rehearse-migration') {
     const begunMs = ports.clock.monotonicMs();
-    const { incumbent: old, explicit, isSkippable, newState } = effect;
+    const { incumbent: old, explicit, isSkippable, newState, isIncumbentBehind } = effect;
     const incumbent = old && { plan: withRehearsalTime(await planOf(context, old), explicit), release: old.release };
     const plan = withRehearsalTime(change.plan, explicit);
-    const flags = { ...(isSkippable && { isSkippable }), ...(newState && { newState }) };
+    const flags = {
+      ...(isSkippable && { isSkippable }),
+      ...(newState && { newState }),
+      ...(isIncumbentBehind && { isIncumbentBehind }),
+    };
     const asked = { ...change, plan, ...(incumbent && { incumbent }), ...flags };
     const passed = await withReplay(context, effect.replay, (replay) =>
       port.rehearse({ ...asked, ...(replay && { replay }) }, signal, context.progress),

@@ -146,8 +146,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     }
     timeoutMs = rehearsal.timeoutMs;
     if (old !== null) progress({ step: 'trial', text: `${failure.because}; trying the live version on a copy` });
-    const live =
-      old && (await attempt(copy, { ...start, ...old, timeoutMs, progress: undefined }, signal, async () => null));
+    const again = { ...start, timeoutMs, progress: undefined, ...(change.isIncumbentBehind && { runsOneOffs: false }) };
+    const live = old && (await attempt(copy, { ...again, ...old }, signal, async () => null));
     if (live?.ok === false) return live;
     const ofLive = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
     const next = nextStep({ failure, live: ofLive, shape, leftOut, hasStandIns: hostPaths.length > 0 });
