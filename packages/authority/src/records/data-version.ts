@@ -17,6 +17,8 @@ const dataVersionSchema = z.strictObject({
   ...versionShape,
   /** The commits whose migrations a restore has taken away, or may have, newest first. */
   lacks: commits,
+  /** The last commit that failed on a copy of this data, once a later one had migrated it. */
+  breaks: nameSchema.exactOptional(),
   /** The last deployment that recorded a cut. While that cut is open, the data belongs to this commit. */
   migration: z.strictObject({ transaction: nameSchema, revision: nameSchema }).exactOptional(),
   /** The last restore, with its backup's version. It is recorded with the restore's intent (I6). */

@@ -38,8 +38,10 @@ export async function realServer(scope: Scope, sequence: Sequence): Promise<Serv
     async status() {
       const { targets } = valueOf(await client.status(project.name));
       const { transaction, watch, incidents } = targets.find(({ target }) => target === project.name) ?? assert.fail();
+      // The status shows a cause a second before it becomes an incident.
+      const recorded = valueOf(await client.incidents({ subject: project.name })).incidents.map(({ code }) => code);
       return {
-        isBusy: transaction !== null,
+        isBusy: transaction !== null || incidents.some(({ code }) => !recorded.includes(code)),
         watch: watch?.state,
         incidents: incidents.length === 0 ? '' : (await project.idunn('incidents')).out,
       };

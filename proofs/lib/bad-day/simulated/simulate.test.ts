@@ -51,9 +51,20 @@ test('a variable can change after a rollback, though the old migration refuses t
     assert.equal((await simulate({ ...sequenceOf(store, 2), episodes }, () => {})).fault, null);
 });
 
+const BACK_PAST_RENAME: Episode[] = [[{ kind: 'commit', migration: 'rename' }, { kind: 'rollback' }]];
+
 test('a backup from after a rollback that broke the app names the commit that fits it', async () => {
-  const sequence = sequenceOf('compose', 121);
-  assert.equal((await simulate({ ...sequence, episodes: sequence.episodes.slice(0, 6) }, () => {})).fault, null);
+  const terminal: string[] = [];
+  const episodes: Episode[] = [...BACK_PAST_RENAME, [{ kind: 'restore', withCode: true, back: 0 }]];
+  assert.equal((await simulate({ ...sequenceOf('sqlite', 1), episodes }, (line) => terminal.push(line))).fault, null);
+  assert.match(terminal.join('\n'), /This backup is from after a rollback/);
+});
+
+test('a project is not rolled back to a version that its trial saw fail', async () => {
+  const terminal: string[] = [];
+  const sequence = { ...sequenceOf('compose', 1), episodes: BACK_PAST_RENAME };
+  assert.equal((await simulate(sequence, (line) => terminal.push(line))).fault, null);
+  assert.match(terminal.join('\n'), /contract-breaking: .* it failed on a copy/);
 });
 
 for (const sequence of [sequenceOf('sqlite', 25), sequenceOf('postgres', 37)]) {

@@ -1,5 +1,5 @@
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import type { ContractComparison } from '@idunn/release';
+import { type ContractComparison, traitsOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -26,7 +26,7 @@ export function* passContracts(
   const compared = old && (yield* compare(tx, e, old, subject, allowed));
   const fits = compared === null || compared.verdicts.every(({ verdict }) => verdict === 'compatible');
   const unfit = old === null || fits ? null : whyRefused(tx, compared, old, subject);
-  const breaks = tx.migration?.database?.breaksNew ?? [];
+  const breaks = breaksOf(tx, e, subject);
   if (breaks.length > 0 && !isOwnData(tx, e, subject)) {
     // A command carries one pair, so this one covers the documents too.
     const pair = digestJson([subject.revision, breaks, compared?.pair ?? null]);
@@ -38,6 +38,18 @@ export function* passContracts(
   const ids = compared.verdicts.map(({ id }) => id).join(', ');
   if (allowed === compared.pair) return `${tx.actor} allowed ${allowed}, a change of contracts: ${ids}`;
   return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
+}
+
+/** Idunn cannot compare a project's schemas. It remembers which version the trial of a deployment saw fail. */
+function breaksOf(
+  { request, migration }: TransactionRecord,
+  e: DeployEvidence,
+  subject: Deployable,
+): readonly string[] {
+  const hasFailed = request.kind === 'rollback' && currentVersion(e).breaks === subject.revision;
+  return hasFailed && traitsOf(planOf(e, subject.plan).state).keepsUnchanged
+    ? ['it failed on a copy, after the next version had changed the data']
+    : (migration?.database?.breaksNew ?? []);
 }
 
 /**

@@ -3,6 +3,7 @@ import { canonicalJson } from '@idunn/kernel';
 import { type Plan, projectOf } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
+import { breaksIncumbent } from '../../records/migration.ts';
 import { isMove } from '../../records/move.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -60,7 +61,7 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
     const plan = planOf(e, started.plan);
     if (plan.state === null) return UNKNOWN_VERSION;
     const isDeployed = after.admitted?.transaction === tx.id || started.revision !== onDuty(e.target)?.revision;
-    if (isDeployed) return afterDeployment(tx, currentVersion(e), plan);
+    if (isDeployed) return { ...afterDeployment(tx, currentVersion(e), plan), ...brokenBy(tx, e, plan) };
     if (tx.state.phase !== 'returning') return afterRestart(recorded, plan);
   }
   const candidate = tx.request.kind === 'up' ? candidateOf(tx) : undefined;
@@ -113,6 +114,12 @@ function afterDeployment({ request, migration }: TransactionRecord, version: Dat
   if (hasMigrated) return { ...withMigrations(version, commit), revision: commit };
   const isLacking = version.lacks.includes(commit) && version.revision !== commit;
   return isLacking ? afterRestart(version, plan) : { ...version, revision: commit };
+}
+
+/** The commit that served until this deployment, if it failed on the migrated copy. */
+function brokenBy({ migration }: TransactionRecord, e: DeployEvidence, { source }: Plan): Pick<DataVersion, 'breaks'> {
+  const old = lastServed(e.target)?.revision;
+  return migration && breaksIncumbent(migration) && old !== undefined && old !== source.commit ? { breaks: old } : {};
 }
 
 /** A start on restored data changes its version only if the build migrates when it starts. */
