@@ -6,7 +6,8 @@ import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { decideBy } from '../steps/steps.ts';
 import { startCompanions, unsettled } from './companions.ts';
-import { type HandoverContext, handoverContext } from './progress.ts';
+import { handoverContext } from './context.ts';
+import { type HandoverContext } from './progress.ts';
 
 const { launch } = NEW.plan;
 const worker = {

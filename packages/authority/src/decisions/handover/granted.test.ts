@@ -21,9 +21,9 @@ import { decide } from '../decide.ts';
 import { type Effect, effectKey } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { IN_CLUSTER } from '../testing/pods.ts';
+import { handoverContext } from './context.ts';
 import { observeRoute } from './granted.ts';
 import { decideHandover } from './handover.ts';
-import { handoverContext } from './progress.ts';
 
 const record = transaction(HANDOVER);
 const open: Effect = { kind: 'open-channel', handle: CANDIDATE.handle };

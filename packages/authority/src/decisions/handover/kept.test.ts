@@ -5,8 +5,9 @@ import type { Migration } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, HANDOVER, NEW, OLD, transaction } from '../../testing/samples.ts';
 import { MIGRATION } from '../testing/migration.ts';
+import { handoverContext } from './context.ts';
 import { keptAfterAbort, keptInHandover, oneOffsOf } from './kept.ts';
-import { type HandoverContext, handoverContext } from './progress.ts';
+import { type HandoverContext } from './progress.ts';
 
 const state = NEW.plan.state ?? assert.fail();
 const PROJECT: Plan = { ...NEW.plan, state: { ...state, project: { volumes: [], unprotected: [] } } };

@@ -1,31 +1,20 @@
-import { holdRequestsFor, type Plan } from '@idunn/release';
-import type { Handover } from '../../records/handover.ts';
-import type { TransactionRecord } from '../../records/transaction.ts';
+import { holdRequestsFor } from '@idunn/release';
 import { SLOW_REQUESTS, slowRequestsRemedy } from '../candidate/pause.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { act, persist, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
-import { answerTo, type DeployEvidence, isEnded, isRunning } from '../steps/evidence.ts';
+import { answerTo, isEnded, isRunning } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
+import type { HandoverContext, UntimedHandover } from './progress.ts';
 
 /** The router holds more kinds of requests in each of three rounds. A round lasts one drain time. */
 const ROUNDS = 3;
 /** A wait below this share of `deadlines.handover_ms` is not worth a write to the records. */
 const NEGLIGIBLE_SHARE = 0.1;
 
-/** The part of a handover's context that is known before its deadline, which depends on this step. */
-interface Context {
-  readonly tx: TransactionRecord;
-  readonly e: DeployEvidence;
-  readonly state: TransactionRecord['state'];
-  readonly handover: Handover;
-  readonly plan: Plan;
-  readonly progress: { readonly at: string };
-  readonly persistent: boolean;
-}
-
 /** The effect, until it has answered and the handover's clock leaves its time out. */
-function pendingEffect({ tx, e, plan, handover, progress, persistent }: Context): EffectOf<'quiesce-route'> | null {
+function pendingEffect(h: UntimedHandover): EffectOf<'quiesce-route'> | null {
+  const { tx, e, plan, handover, progress, persistent } = h;
   const { route, drainMs, deadlines } = plan;
   const waitMs = tx.pause?.holdMs ?? 0;
   if (persistent || waitMs === 0 || route === null || route.proxy !== undefined) return null;
@@ -40,13 +29,13 @@ function pendingEffect({ tx, e, plan, handover, progress, persistent }: Context)
 }
 
 /** Time added to a deadline while the old version may still be finishing its requests. */
-export const quiesceMs = (h: Context): number => pendingEffect(h)?.withinMs ?? 0;
+export const quiesceMs = (h: UntimedHandover): number => pendingEffect(h)?.withinMs ?? 0;
 
 /**
  * Before an incumbent is stopped, the router lets it finish its open requests, and still sends it quick ones. The
  * handover's deadlines then begin again. That is recorded, so that a later daemon does not find them used up (I6).
  */
-export function* quiesceRoute(h: Context & { readonly untilMs: number | null }): Steps {
+export function* quiesceRoute(h: HandoverContext): Steps {
   const effect = pendingEffect(h);
   if (effect === null) return;
   const outcome = answerTo(h.e, effect)?.outcome;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
 import { evidence, HANDOVER, OLD } from '../../testing/samples.ts';
-import { handoverContext } from '../handover/progress.ts';
+import { handoverContext } from '../handover/context.ts';
 import { accepting, CUT, migrating, planWith, stepOf, vacated } from '../testing/migration.ts';
 import { wayOut } from './failing.ts';
 
