@@ -47,6 +47,8 @@ export const offsiteFetched = z.object({
   schema: z.literal('idunn.offsite-fetched/v1'),
   backup: storedBackup,
   file: z.string(),
+  /** The snapshots of the app's servers. `file` is `null` if the bucket has none of that time. */
+  parts: z.exactOptional(z.array(z.object({ target: z.string(), file: z.string().nullable() }))),
 });
 
 export const offsiteRestore = z.object({

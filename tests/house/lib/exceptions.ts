@@ -191,7 +191,6 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/backups/write-archive.ts`, rule: 'write', because: 'writes backup files' },
   { path: `${drivers}/state/backups/restore.ts`, rule: 'write', because: 'brings a backup to the disk of its state' },
   { path: `${drivers}/state/redis/import.ts`, rule: 'write', because: 'unpacks a dump for a temporary server' },
-  { path: 'packages/daemon/src/backups/with-parts.ts', rule: 'write', because: 'copies snapshots beside a backup' },
   { path: `${drivers}/state/redis/snapshot.ts`, rule: 'write', because: 'keeps the snapshot that a server sends' },
   { path: `${drivers}/state/mysql/dump/write.ts`, rule: 'write', because: 'writes the dump of a database' },
   { path: `${drivers}/state/server/temporary.ts`, rule: 'write', because: 'keeps an empty server' },

@@ -73,11 +73,16 @@ export function renderUploaded(offsite: Offsite, style: Style): string[] {
   ];
 }
 
-export function renderFetched({ backup, file }: OffsiteFetched, style: Style): string[] {
+export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, style: Style): string[] {
   const what = backup.subject.endsWith('.fleet') ? '--fleet' : backup.subject;
   return [
     `${done('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
     printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
+    ...parts.map((part) =>
+      part.file === null
+        ? `The bucket has no backup of ${part.target} from that time.`
+        : `The backup of ${part.target} lies beside it. Add --with-parts to restore both.`,
+    ),
   ];
 }
 

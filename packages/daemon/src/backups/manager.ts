@@ -9,7 +9,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases } from '@idunn/drivers';
+import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases, snapshotNote } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Plan, StateContract } from '@idunn/release';
@@ -19,7 +19,7 @@ import { backupOfServer, onlyDataIn, snapshotParts } from '../fleet/apps.ts';
 import { asRefused, notAttached, whyMachineRefuses } from '../machines/refusals.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../records.ts';
 import { type BackupSettings, backupSettings } from './settings.ts';
-import { snapshotNote, whyOnlyWithApp } from './with-parts.ts';
+import { whyOnlyWithApp } from './with-parts.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
@@ -116,10 +116,13 @@ export class BackupKeeper {
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
     const missed = [...snapshots].flatMap(([target, one]) => (one.ok ? [] : snapshotNote(target, one)));
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
-    // An app that has stored nothing itself may still have data in its Redis.
+    // An app that has no data directory yet may still have data in its Redis.
     const first = [...snapshots.values()].find((one) => one.ok);
-    if (first && taken.refusal.code === 'nothing-to-back-up' && order.to === undefined)
-      return ok({ ...first.value, missed });
+    if (first && taken.refusal.code === 'nothing-to-back-up') {
+      if (order.to === undefined) return ok({ ...first.value, missed });
+      const { target } = first.value.manifest;
+      return this.#take({ ...order, target }, signal, this.settingsOf(target), { takenAt, isWithApp: true });
+    }
     // Each retry would leave one more.
     for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
     return taken;

@@ -1,7 +1,6 @@
 // The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
-import { constants, copyFile, open, rm } from 'node:fs/promises';
 import type { BackupAnswer, Backups } from '@idunn/client';
-import type { BackupFile } from '@idunn/drivers';
+import { type BackupFile, placeSnapshot } from '@idunn/drivers';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, snapshotBeside } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
 import { backupOfServer, onlyDataIn, partsWithData, snapshotTaker, storesIn } from '../fleet/apps.ts';
@@ -19,11 +18,6 @@ export function whyOnlyWithApp(fleet: Fleet, server: string): Refusal | null {
       : `Its data is backed up with its app: ${apps.map((app) => `idunn backup ${app}`).join(', ')}.`;
   return refusal('nothing-to-back-up', reason, { remedy });
 }
-
-export const snapshotNote = (server: string, taken: Outcome<BackupFile>): string =>
-  taken.ok
-    ? `${server} is backed up with it, in a file of its own: ${taken.value.file}`
-    : `${server} is NOT backed up with it. ${taken.refusal.reason}`;
 
 /** For each part with data of its own, the file that was taken with a backup of the app. */
 export function partsOfBackup(
@@ -50,12 +44,7 @@ export async function withPartsBeside(backup: BackupAnswer): Promise<Outcome<Bac
     const file = snapshotBeside(backup.file, part.target);
     parts.push({ ...part, file: part.file && file });
     try {
-      // The backup's own name was free, so this can only be left from a deleted one.
-      await rm(file, { force: true });
-      if (part.file === null) continue;
-      await copyFile(part.file, file, constants.COPYFILE_EXCL);
-      await using written = await open(file);
-      await written.sync();
+      await placeSnapshot(part.file, file);
     } catch (error) {
       const reason = `${backup.file} is written, but lacks the data of ${part.target}: ${messageOf(error)}.`;
       return refused(refusal('backup-failed', reason));

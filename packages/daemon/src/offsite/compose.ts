@@ -1,5 +1,5 @@
 import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
-import { type Outcome, ok } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { OffsiteParts } from '../api/deps.ts';
 import type { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
@@ -64,6 +64,8 @@ export function composeOffsite(
         const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
         if (one.ok) await prune(target, one.value.file);
         else if (one.refusal.code !== 'nothing-to-back-up') taken = one;
+        const missed = one.ok ? (one.value.missed ?? []) : [];
+        if (missed.length > 0) taken = refused(refusal('backup-failed', `${target}: ${missed.join(' ')}`));
       }
       const uploaded = await uploader.run(true);
       if (!taken.ok) return taken;

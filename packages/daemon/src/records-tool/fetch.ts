@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MaintenanceOrders, OffsiteFetched } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, snapshotBeside } from '@idunn/kernel';
+import { onlyDataIn, snapshotParts } from '../fleet/apps.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { ownFolders } from '../offsite/folders.ts';
@@ -10,7 +11,10 @@ import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import { bucketSettings } from '../region/settings.ts';
 import type { MaintenanceContext } from './context.ts';
 
-/** Decrypts one backup of the fleet's bucket. The secret key stays in this program, and never reaches the daemon. */
+/**
+ * Decrypts one backup of the fleet's bucket, and the snapshots that were taken with it. The secret key stays in this
+ * program, and never reaches the daemon.
+ */
 export async function fetchBackup(
   context: MaintenanceContext,
   { name, keys, directory }: MaintenanceOrders['fetch']['ask'],
@@ -23,9 +27,11 @@ export async function fetchBackup(
   return OffsiteBucket.use(bucketSettings({ machine: context }, fleet.offsite), async (bucket) => {
     const stored = await bucket.list(folders.fleet);
     if (!stored.ok) return stored;
+    const own = backupsFor(stored.value, folders.source);
     const backup =
       stored.value.find((one) => one.name === name || `${one.name}.age` === name) ??
-      backupsFor(stored.value, folders.source).find(({ subject }) => subject === name);
+      own.find(({ subject }) => subject === name) ??
+      own.find(({ subject }) => subject === onlyDataIn(fleet, name));
     if (backup === undefined) {
       const remedy = 'Name a service or a backup as idunn offsite list shows it.';
       return refused(refusal('offsite-backup-missing', `The bucket holds no backup ${name}.`, { remedy }));
@@ -37,6 +43,18 @@ export async function fetchBackup(
       return refused(refusal('backup-unwritable', `${file} cannot be written: ${because}.`, { remedy }));
     }
     const fetched = await bucket.download(backup, keys, file);
-    return fetched.ok ? ok({ schema: 'idunn.offsite-fetched/v1', backup, file }) : fetched;
+    if (!fetched.ok) return fetched;
+    const parts: NonNullable<OffsiteFetched['parts']> = [];
+    for (const target of snapshotParts(fleet, backup.subject)) {
+      const snapshot = stored.value.find(({ subject, takenAt }) => subject === target && takenAt === backup.takenAt);
+      const beside = snapshotBeside(file, target);
+      const arrived = snapshot && (await bucket.download(snapshot, keys, beside));
+      if (arrived?.ok === false) {
+        const reason = `${file} is written, but lacks the data of ${target}. ${arrived.refusal.reason}`;
+        return refused({ ...arrived.refusal, reason });
+      }
+      parts.push({ target, file: snapshot ? beside : null });
+    }
+    return ok({ schema: 'idunn.offsite-fetched/v1', backup, file, ...(parts.length > 0 && { parts }) });
   });
 }

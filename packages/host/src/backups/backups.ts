@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
@@ -68,7 +68,9 @@ export function openBackups(
       inBackground('backup', signal, (stop) => {
         const lacks = otherDatabases(request.launch, secrets, snapshots);
         const root = snapshotFrom && { root: redisSnapshot(snapshotFrom, secrets) };
-        return driver.take({ ...request, ...root, file: fileFor(request), lacks }, stop);
+        // An app that has stored nothing yet still needs a backup, because a restore finds the snapshots by it.
+        const mayBeEmpty = snapshots !== undefined && existsSync(request.state.root);
+        return driver.take({ ...request, ...root, file: fileFor(request), lacks, mayBeEmpty }, stop);
       }),
     check: (_target, request, signal) => inBackground('verification', signal, (stop) => driver.check(request, stop)),
     async list(location) {

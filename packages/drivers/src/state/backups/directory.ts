@@ -1,6 +1,6 @@
-import { stat, unlink } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { isErrno, messageOf } from '@idunn/kernel';
+import { constants, copyFile, rm, stat, unlink } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { isErrno, messageOf, syncToDisk } from '@idunn/kernel';
 import { isDirectory, namesIn, removeEmpty } from '../../system/files.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type BackupManifest, MANIFEST } from './manifest.ts';
@@ -73,4 +73,14 @@ export async function removeBackup(file: string): Promise<void> {
   const archives = (await namesIn(file)).filter((name) => name.endsWith(ENDING));
   for (const name of [...archives, PART_LIST]) await unlink(join(file, name));
   await removeEmpty(file);
+}
+
+/** Copies a server's snapshot to its place beside a new backup. Without a snapshot, it leaves that place empty. */
+export async function placeSnapshot(snapshot: string | null, place: string): Promise<void> {
+  // The backup's own name was free, so a file here can only be left from a deleted backup.
+  await rm(place, { force: true });
+  if (snapshot === null) return;
+  await copyFile(snapshot, place, constants.COPYFILE_EXCL);
+  await syncToDisk(place);
+  await syncToDisk(dirname(place));
 }

@@ -9,12 +9,14 @@ export {
   fileNameOf,
   hasOwnName,
   listBackups,
+  placeSnapshot,
   removeBackup,
 } from './directory.ts';
 export { type BackupDriver, createBackupDriver } from './driver.ts';
 export { type BackupFacts, type BackupManifest, hasSoundDatabases } from './manifest.ts';
 export { otherDatabases } from './other-databases.ts';
 export { runArchiver } from './run-archiver.ts';
+export { snapshotNote } from './snapshot-note.ts';
 export type { SnapshotImport } from './staging.ts';
 export type { TakeRequest } from './take.ts';
 export type { VerifyRequest } from './verify.ts';

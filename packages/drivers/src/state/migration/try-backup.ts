@@ -11,6 +11,7 @@ import { type BackupCounts, uncompared, whyCountsDiffer } from '../backups/count
 import { backupAt } from '../backups/directory.ts';
 import type { BackupManifest } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import { isSnapshotNote } from '../backups/snapshot-note.ts';
 import { stateOf } from '../backups/stores.ts';
 import { isObstacle } from '../backups/warnings.ts';
 import type { LoadedDump } from '../store/server-port.ts';
@@ -185,7 +186,8 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   });
   if (Object.keys(counts.rows).length === 0) {
     // The flaws then name what the app has written beside its stores.
-    const isBeside = manifest.flaws.some((flaw) => counts.files === 0 || DATABASE_LEFT_OUT.test(flaw));
+    const flaws = manifest.flaws.filter((flaw) => !isSnapshotNote(flaw));
+    const isBeside = flaws.some((flaw) => counts.files === 0 || DATABASE_LEFT_OUT.test(flaw));
     const holds = counts.files === 0 ? 'It holds no table and no file.' : 'It holds no table.';
     if (isBeside) return { outcome: 'failed', reason: `${holds} The app keeps its data outside the declared stores.` };
     if (counts.files === 0) return { outcome: 'loaded', reason: holds };
