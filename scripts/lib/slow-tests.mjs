@@ -10,7 +10,7 @@ const pathsOf = (names) =>
 /** Below `packages/simulator`. CI always runs these, because any change to a decision can break them. */
 export const NARROW_SWEEPS = pathsOf({
   src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
-    rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded`,
+    restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded`,
   'src/data-version': 'data-version with-code',
   'src/projects': 'projects',
   'src/region': 'forgetting seeds server sweep',

@@ -34,6 +34,30 @@ export const SERVER_SNAPSHOT = 'snapshot.rdb';
 /** Where `backup --to` puts the backup of an app's server. A script's `*.tar.gz` still finds only the app's. */
 export const snapshotBeside = (backup: string, server: string): string => `${backup}.${server}`;
 
+export interface PartBackup {
+  readonly target: string;
+  readonly file: string | null;
+}
+
+interface AppBackups {
+  readonly backups: readonly { readonly file: string; readonly parts?: readonly PartBackup[] }[];
+  readonly partsWithData?: readonly string[];
+}
+
+/** An app's parts with data of their own. The backup of each is in the listing, or lies beside the app's `file`. */
+export function partBackups(
+  listed: AppBackups,
+  file: string,
+  exists: (file: string) => boolean,
+): readonly PartBackup[] {
+  const { backups, partsWithData = backups[0]?.parts?.map((part) => part.target) ?? [] } = listed;
+  const own = backups.find((one) => one.file === file)?.parts;
+  return partsWithData.map((target) => {
+    const beside = snapshotBeside(file, target);
+    return { target, file: own?.find((one) => one.target === target)?.file ?? (exists(beside) ? beside : null) };
+  });
+}
+
 /** Redis refuses writes above this, unless `SERVER_OPTIONS` has another `--maxmemory`. */
 export const SERVER_MEMORY_LIMIT = '256mb';
 

@@ -80,6 +80,8 @@ export const commandRequest = z.discriminatedUnion('kind', [
     fromService: z.exactOptional(name),
     /** Then deploys the commit that the backup belongs to, unless that is live. */
     withCode: z.exactOptional(z.literal(true)),
+    /** Also restores each part of the app whose backup was taken with this one. */
+    withParts: z.exactOptional(z.literal(true)),
   }),
   z.strictObject({ ...asked, kind: z.literal('scale'), replicas: z.int().min(1).max(1_000) }),
   z.strictObject({ ...asked, kind: z.literal('down') }),

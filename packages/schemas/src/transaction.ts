@@ -128,6 +128,8 @@ export const transactionAnswer = z.object({
   result: transactionResult.nullable(),
   /** For a restore with its code, once the data is in place: the transaction that deploys that code. */
   followedBy: z.exactOptional(z.string()),
+  /** For a restore of an app with its parts: the restore of each part. */
+  parts: z.exactOptional(z.array(z.object({ target: z.string(), transaction: z.string() }))),
 });
 
 /** The durable response to a command (I12). */

@@ -46,6 +46,8 @@ export type Command = Requester & {
         readonly fromService?: string;
         /** Then deploys the commit that the backup belongs to. */
         readonly withCode?: true;
+        /** Other targets that are restored while this one is stopped, each from its own backup. */
+        readonly parts?: readonly { readonly target: string; readonly file: string }[];
       }
     /** Takes the target down and deletes Idunn's data about it, except the history. */
     | { readonly kind: 'remove'; readonly deleteState: boolean }

@@ -1,4 +1,4 @@
-import { moment, type Outcome, ok } from '@idunn/kernel';
+import { moment } from '@idunn/kernel';
 import { decideBatch as decideBatchStep } from '../decisions/batches/batch.ts';
 import { decide as decideStep } from '../decisions/decide.ts';
 import { decideContinuity as decideContinuityStep } from '../decisions/restart/continuity.ts';
@@ -18,15 +18,7 @@ import { scaleOf } from '../records/scale.ts';
 import { WHOLE_FLEET } from '../stops/record.ts';
 import { TargetActor } from './actor/actor.ts';
 import { takeUp, wakeActor } from './actor/adopt.ts';
-import type {
-  Command,
-  EngineApi,
-  EngineEvent,
-  IncidentEvent,
-  OperationReceipt,
-  TargetView,
-  Withdrawal,
-} from './api.ts';
+import type { EngineApi, EngineEvent, IncidentEvent, TargetView } from './api.ts';
 import { BatchRunner } from './batches/batch-runner.ts';
 import type { EngineCore } from './core.ts';
 import { portsOf } from './evidence/taken-ports.ts';
@@ -39,8 +31,7 @@ import { RouteWatch } from './incidents/route-watch.ts';
 import { StopWatch } from './incidents/stop-watch.ts';
 import { UnrecordedWatch } from './incidents/unrecorded-watch.ts';
 import { VerdictWatch } from './incidents/verdict-watch.ts';
-import { takeIn } from './intake/intake.ts';
-import { withdraw } from './intake/withdraw.ts';
+import { submit } from './intake/submit.ts';
 import { JobScheduler } from './jobs/job-scheduler.ts';
 import { Journal } from './journal.ts';
 import { Library } from './library.ts';
@@ -53,7 +44,7 @@ import { ReplicaEjection } from './replicas/ejection.ts';
 import { ReplicaCoordinator } from './replicas/replica-coordinator.ts';
 import { underTarget, withReplicas } from './replicas/replica-views.ts';
 import { RolloutControl } from './rollout/rollout-control.ts';
-import { isoAt, transactionView } from './show.ts';
+import { transactionView } from './show.ts';
 import { SiteWatch } from './site/site-watch.ts';
 import { StateCheck } from './state/state-check.ts';
 import { StateWatch } from './state/state-watch.ts';
@@ -240,23 +231,6 @@ export function createEngine(
     return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
   }
 
-  async function takeBack(command: Withdrawal): Promise<Outcome<OperationReceipt>> {
-    // The write may have committed despite the fault, for any target. So every actor reloads its records.
-    const lost = (fault: unknown): never => {
-      for (const actor of actors.values()) actor.invalidate();
-      throw fault;
-    };
-    const withdrawn = await withdraw({ ports, options, journal }, command).catch(lost);
-    if (!withdrawn.ok) return withdrawn;
-    const { receipt, ended } = withdrawn.value;
-    const { transaction } = receipt;
-    const { target } = withdrawn.value;
-    const at = isoAt(moment(ports.clock));
-    if (ended !== null) core.emit({ event: 'outcome', at, target, transaction, ...ended });
-    actorOf(target).invalidate();
-    return ok(receipt);
-  }
-
   const api: EngineApi = {
     withUnrecordedBuild: (target, work) =>
       collections
@@ -289,23 +263,7 @@ export function createEngine(
       void unrecorded.start().catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     },
 
-    async submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>> {
-      if ('transaction' in command) return takeBack(command);
-      const { target } = command;
-      // The command may be stored even though the store's reply was lost. Start it now, without waiting for a retry.
-      const lost = (fault: unknown): never => {
-        if (actors.has(target) || options.targets().includes(target)) actorOf(target).invalidate();
-        throw fault;
-      };
-      const taken = await takeIn({ ports, options, journal }, command).catch(lost);
-      if (taken.ok && !taken.value.repeated) {
-        const { transaction, ahead } = taken.value;
-        const at = new Date(ports.clock.wallMs()).toISOString();
-        core.emit({ event: 'queued', at, target, transaction, ahead: ahead.length });
-        actorOf(target).invalidate();
-      }
-      return taken;
-    },
+    submit: (command) => submit({ core, actors, actorOf }, command),
 
     machineOf: (target) => ports.machineOf(targetOf(target)),
 

@@ -10,7 +10,7 @@ import { activationSchema, operationSchema, setAsideSchema, takeoverSchema } fro
 import { readyProofSchema } from './proof.ts';
 import { receiptsSchema, ringsSchema } from './receipts.ts';
 import { releaseSchema } from './release.ts';
-import { restoreCodeSchema } from './restore.ts';
+import { restoreCodeSchema, restoreGroupSchema } from './restore.ts';
 import { rolloutSchema } from './rollout.ts';
 import { stopSeenSchema } from './stop-seen.ts';
 import { desiredSchema, targetSchema } from './target.ts';
@@ -32,6 +32,7 @@ const kinds = {
   continuity: { space: 'journal', schemas: { 'idunn.continuity/v1': continuitySchema } },
   'data-version': { space: 'journal', schemas: { 'idunn.data-version/v1': dataVersionRecordSchema } },
   'restore-code': { space: 'journal', schemas: { 'idunn.restore-code/v1': restoreCodeSchema } },
+  'restore-group': { space: 'journal', schemas: { 'idunn.restore-group/v1': restoreGroupSchema } },
   incident: { space: 'journal', schemas: { 'idunn.incident/v1': incidentSchema } },
   'later-incident': { space: 'journal', schemas: { 'idunn.later-incident/v1': laterIncidentSchema } },
   'further-incident': { space: 'journal', schemas: { 'idunn.further-incident/v1': furtherIncidentSchema } },

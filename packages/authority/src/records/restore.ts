@@ -37,3 +37,16 @@ export const restoreCodeSchema = z.strictObject({
   deployment: nameSchema,
 });
 export type RestoreCode = z.infer<typeof restoreCodeSchema>;
+
+/** Ties the restores of an app and of its parts together. Each has such a record, and writes only its own. */
+export const restoreGroupSchema = z.strictObject({
+  schema: z.literal('idunn.restore-group/v1'),
+  target: nameSchema,
+  transaction: nameSchema,
+  role: z.enum(['app', 'part']),
+  /** For an app, the restores of its parts. For a part, that of its app. */
+  peers: z.array(z.strictObject({ target: nameSchema, transaction: nameSchema })).readonly(),
+  /** A part is ready once its backup has passed every check, and an app once its data is replaced. */
+  isReady: z.boolean(),
+});
+export type RestoreGroup = z.infer<typeof restoreGroupSchema>;

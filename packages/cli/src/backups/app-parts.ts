@@ -1,11 +1,14 @@
 // An app's Redis has backups of its own, each taken with one of the app. The commands treat the two as one.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Answer, answered, declined } from '@idunn/client';
-import { snapshotBeside } from '@idunn/kernel';
-import type { Context } from '../context.ts';
-import { forDaemon } from '../remote/files.ts';
+import { type Answer, answered, type OutcomeEvent } from '@idunn/client';
+import { type PartBackup, partBackups, snapshotBeside } from '@idunn/kernel';
+import { type Context, refuse } from '../context.ts';
+import { EXIT, exitOfOutcome } from '../exit.ts';
+import { type FollowOptions, followTransaction } from '../follow/follow.ts';
+import type { DaemonFile } from '../remote/files.ts';
 import { agrees } from '../render/confirm.ts';
+import { printable, printLines } from '../render/print.ts';
 
 /** The service itself, or the server that has all its data. */
 export async function holderOfData({ client, environment, json }: Context, target: string): Promise<string> {
@@ -16,59 +19,57 @@ export async function holderOfData({ client, environment, json }: Context, targe
 }
 
 export interface PartsChoice {
-  /** The parts to restore after the app, each with its backup. */
-  readonly along: readonly { readonly target: string; readonly file: string }[];
-  /** A line about each other part. */
-  readonly left: readonly string[];
+  readonly withParts: boolean;
+  /** The parts that have data of their own. */
+  readonly parts: readonly PartBackup[];
 }
 
 /** A restore never rewinds a queue unasked: that would run its jobs again, and drop the newer ones. */
 export async function chooseParts(
   context: Context,
   target: string,
-  path: string,
-  { from, withParts, detach }: Readonly<{ from?: string; withParts?: true; detach?: boolean }>,
+  backup: DaemonFile,
+  options: Readonly<{ from?: string; withParts?: true; detach?: boolean }>,
 ): Promise<Answer<PartsChoice>> {
-  const { environment, json } = context;
-  const parts = await partsOf(context, target, from === undefined ? path : resolve(environment.directory, from));
+  const { environment, client, json } = context;
+  const named = options.from === undefined ? backup.path : resolve(environment.directory, options.from);
+  const listed = await client.backups(target);
+  const parts = listed.ok ? partBackups(listed.value, named, existsSync) : [];
   const found = parts.flatMap(({ target: part, file }) => (file === null ? [] : { target: part, file }));
-  if (withParts && found.length === 0) {
-    const remedy = `Leave out --with-parts, or choose another backup: idunn backup ${target} --list.`;
-    return declined('backup-not-accepted', `No backup of a part of ${target} was taken with this one.`, remedy);
-  }
   const names = found.map((part) => part.target).join(' and ');
   const question = `Restore ${names} to the same time? Jobs that were queued then run again, and newer ones are lost.`;
-  const mayAsk = found.length > 0 && !json && detach !== true && environment.isUnattended?.() === false;
-  const along = (withParts ?? (mayAsk && (await agrees(environment, question)))) ? found : [];
-  // A damaged file must not leave the app restored alone.
-  for (const part of along) {
-    const readable = await forDaemon(context, part.file);
-    if (!readable.ok) return readable;
-    const verified = await context.client.verifyBackup(part.target, readable.value.path);
-    await readable.value.discard?.();
-    if (!verified.ok) return verified;
+  const mayAsk = found.length > 0 && !json && options.detach !== true && environment.isUnattended?.() === false;
+  const withParts = options.withParts ?? (mayAsk && (await agrees(environment, question)));
+  for (const part of withParts ? found : []) {
+    const sent = await backup.upload?.(part.file, snapshotBeside(backup.path, part.target));
+    if (sent?.ok === false) return sent;
   }
-  return answered({ along, left: parts.filter(({ file }) => file === null || along.length === 0).map(howToRewind) });
+  return answered({ withParts, parts });
 }
 
-type Part = Readonly<{ target: string; file: string | null }>;
-
-/** The parts with data of their own. The backup of each is in the daemon's list, or lies beside the app's. */
-async function partsOf({ client }: Context, target: string, file: string): Promise<readonly Part[]> {
-  const listed = await client.backups(target);
-  if (!listed.ok) return [];
-  const { backups, partsWithData = backups[0]?.parts?.map((part) => part.target) ?? [] } = listed.value;
-  const own = backups.find((one) => one.file === file)?.parts;
-  return partsWithData.map((part) => {
-    const beside = snapshotBeside(file, part);
-    return {
-      target: part,
-      file: own?.find((one) => one.target === part)?.file ?? (existsSync(beside) ? beside : null),
-    };
-  });
+/** Says what became of each part, once the app's restore has ended. Returns the exit code. */
+export async function reportParts(
+  context: Context,
+  { transaction: ofApp }: OutcomeEvent,
+  { withParts, parts }: PartsChoice,
+  options: FollowOptions,
+): Promise<number> {
+  const { environment, client, json } = context;
+  const read = withParts ? await client.transaction(ofApp) : null;
+  if (read?.ok === false) return refuse(environment, json, read.refusal);
+  const restores = read?.value.parts ?? [];
+  const codes: number[] = [];
+  for (const { target, transaction } of restores) {
+    const request = { kind: 'restore', operationId: transaction, target, file: '' } as const;
+    const outcome = await followTransaction(context, { request, target, transaction }, { ...options, isQuiet: true });
+    codes.push(exitOfOutcome(outcome));
+  }
+  const left = parts.filter((part) => !restores.some(({ target }) => target === part.target));
+  if (!json) printLines(environment.out, left.map(howToRewind).map(printable));
+  return codes.find((code) => code !== EXIT.done) ?? EXIT.done;
 }
 
-export function howToRewind({ target, file }: Part): string {
+function howToRewind({ target, file }: PartBackup): string {
   const how = file === null ? `: idunn restore ${target}` : ` to the same time: idunn restore ${target} --from ${file}`;
   return `${target} keeps its present data. To rewind it${how}`;
 }

@@ -96,10 +96,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       .addOption(new Option('--latest', 'the newest backup that no restore made').conflicts(['from', 'at']))
       .addOption(new Option('--with-code', 'also deploy the commit that the backup’s data belongs to').conflicts('at'))
       .addOption(
-        new Option('--with-parts', 'also restore its Redis to the same time, without being asked').conflicts([
-          'at',
-          'detach',
-        ]),
+        new Option('--with-parts', 'also restore its Redis to the same time, without being asked').conflicts('at'),
       )
       .option('--from-service <name>', 'restore a backup of that other service', targetName),
   ).action(async (target: string | undefined, { from }: { from?: string }, command: Command) => {

@@ -50,9 +50,14 @@ test('--latest skips what a restore or another fleet made', async (t) => {
   assert.partialDeepStrictEqual(command, { target: 'staging', file: '/backups/27.tar.gz', fromService: 'ghostlight' });
 });
 
-test('--with-code is one command, which the daemon checks and carries out', async (t) => {
-  const { command } = await restore(t, 'ghostlight --latest --with-code --detach');
-  assert.partialDeepStrictEqual(command, { kind: 'restore', file: '/backups/27.tar.gz', withCode: true });
+test('--with-code and --with-parts are one command, which the daemon checks and carries out', async (t) => {
+  const { command } = await restore(t, 'ghostlight --latest --with-code --with-parts --detach');
+  assert.partialDeepStrictEqual(command, {
+    kind: 'restore',
+    file: '/backups/27.tar.gz',
+    withCode: true,
+    withParts: true,
+  });
 });
 
 test('another commit’s backup is restored only if the live release starts on it, or cannot be tried', async (t) => {

@@ -9,9 +9,9 @@ import { run } from '../follow/submit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { reasonIn } from '../region/members.ts';
 import { type DaemonFile, forDaemon } from '../remote/files.ts';
-import { printable, printLines } from '../render/print.ts';
+import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
-import { chooseParts, holderOfData, howToRewind, type PartsChoice } from './app-parts.ts';
+import { chooseParts, holderOfData, reportParts } from './app-parts.ts';
 import { checkLiveFits, chooseBackup, latestBackup, whyNotFromFile } from './choose.ts';
 import { followCode } from './with-code.ts';
 
@@ -44,7 +44,7 @@ export async function restore(environment: Environment, target: string, options:
   if (holder !== target) return restore(environment, holder, plain);
   const file = await findBackup(context, target, options);
   if (!file.ok) return giveUp(file.refusal);
-  const parts = await chooseParts(context, target, file.value.path, options);
+  const parts = await chooseParts(context, target, file.value, options);
   if (!parts.ok) {
     await file.value.discard?.();
     return giveUp(parts.refusal);
@@ -57,15 +57,17 @@ export async function restore(environment: Environment, target: string, options:
     file: file.value.path,
     ...(fromService && { fromService }),
     ...(withCode && { withCode }),
+    ...(parts.value.withParts && { withParts: true as const }),
   } as const;
   const outcomes: OutcomeEvent[] = [];
   const replaced = await run(context, request, { ...options, onOutcome: (outcome) => void outcomes.push(outcome) });
   // A restore that goes on may not have read the file yet.
   if (replaced !== EXIT.going && options.detach !== true) await file.value.discard?.();
-  const ofApp = replaced === EXIT.done && outcomes[0] ? await awaitStart(context, outcomes[0], options) : replaced;
-  const code = await restoreParts(environment, ofApp, parts.value.along, options);
-  if (code === EXIT.done && !json) printLines(environment.out, parts.value.left.map(printable));
-  return code;
+  const [restored] = outcomes;
+  if (replaced !== EXIT.done || restored === undefined) return replaced;
+  const ofParts = await reportParts(context, restored, parts.value, options);
+  const ofApp = await awaitStart(context, restored, options);
+  return ofParts === EXIT.done ? ofApp : ofParts;
 }
 
 /** Waits for what starts on the restored data: the live build, or the backup's commit. */
@@ -74,33 +76,6 @@ function awaitStart(context: Context, restored: OutcomeEvent, options: RestoreOp
   return commit === null
     ? awaitReturn(context, restored.target, options.timeout ?? RETURN_SECONDS)
     : followCode(context, restored, commit, options);
-}
-
-/**
- * The parts follow the app, whose exit code is `ofApp`. Otherwise it would finish their old jobs, and lose the results.
- */
-async function restoreParts(
-  environment: Environment,
-  ofApp: number,
-  parts: PartsChoice['along'],
-  options: RestoreOptions,
-): Promise<number> {
-  const {
-    withCode: _code,
-    withParts: _parts,
-    fromService: _service,
-    ifGeneration: _generation,
-    ifState: _state,
-    operationId,
-    ...common
-  } = options;
-  let code = ofApp;
-  for (const [at, part] of parts.entries()) {
-    const own = { ...common, from: part.file, ...(operationId && { operationId: `${operationId}-part${at}` }) };
-    if (code === EXIT.done) code = await restore(environment, part.target, own);
-    else printLines(environment.err, [printable(howToRewind(part))]);
-  }
-  return code;
 }
 
 async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {

@@ -26,7 +26,8 @@ export async function followCode(
   // The undo of a failed deployment may have kept a newer backup, so this looks for the restore's own.
   const listed = await context.client.backups(target);
   const before = listed.ok ? listed.value.backups.find(({ reason }) => reason?.includes(restore)) : undefined;
+  const parts = read.value.parts && before?.parts?.some(({ file }) => file !== null) ? ' --with-parts' : '';
   if (before && !before.afterFailure)
-    say(`To go back, run idunn restore ${target} --from ${shellQuoted(before.file)} --with-code`);
+    say(`To go back, run idunn restore ${target} --from ${shellQuoted(before.file)} --with-code${parts}`);
   return EXIT.failed;
 }

@@ -145,7 +145,8 @@ function choiceOf(request: CommandRequest): string {
   if (request.kind === 'scale') return ` ${request.replicas}`;
   if (request.kind === 'restore') {
     const service = request.fromService ? ` --from-service ${request.fromService}` : '';
-    return ` --from ${shellQuoted(request.file)}${service}${request.withCode ? ' --with-code' : ''}`;
+    const along = `${request.withCode ? ' --with-code' : ''}${request.withParts ? ' --with-parts' : ''}`;
+    return ` --from ${shellQuoted(request.file)}${service}${along}`;
   }
   if (request.kind === 'remove') {
     return ` --confirm ${request.target} --no-backup${request.deleteState ? ' --delete-state' : ''}`;

@@ -38,9 +38,11 @@ export const temporaryDirectory = (server: SshTunnel, sizeBytes = 0): Promise<An
 export const discard = (server: SshTunnel, directory: string): Promise<unknown> =>
   request(server, 'DELETE', filesAt({ path: directory }));
 
-/** A file that the daemon can read. A temporary copy has `discard`. */
+/** A file that the daemon can read. A temporary copy has the two methods. */
 export interface DaemonFile {
   readonly path: string;
+  /** Uploads another file to a path in the copy's directory. */
+  upload?(source: string, path: string): Promise<Answer<unknown>>;
   discard?(): Promise<unknown>;
 }
 
@@ -50,9 +52,12 @@ export async function forDaemon({ server, environment, json }: Context, file: st
   if (server === undefined || !found?.isFile()) return answered({ path: file });
   const place = await temporaryDirectory(server, found.size);
   if (!place.ok) return place;
-  if (!json) printLines(environment.err, [`Uploading ${file} (${bytes(found.size)})…`]);
-  const copy = { path: posix.join(place.value, basename(file)), discard: () => discard(server, place.value) };
-  const sent = await request(server, 'PUT', filesAt({ path: copy.path }), createReadStream(file));
+  const upload = async (source: string, path: string): Promise<Answer<unknown>> => {
+    if (!json) printLines(environment.err, [`Uploading ${source} (${bytes((await stat(source)).size)})…`]);
+    return request(server, 'PUT', filesAt({ path }), createReadStream(source));
+  };
+  const copy = { path: posix.join(place.value, basename(file)), upload, discard: () => discard(server, place.value) };
+  const sent = await upload(file, copy.path);
   if (!sent.ok) await copy.discard();
   return sent.ok ? answered(copy) : sent;
 }

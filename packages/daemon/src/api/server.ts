@@ -2,7 +2,6 @@ import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
 import type { Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
-import { withBackupPath } from '../backups/own-backup.ts';
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { domainRoutes } from '../domains/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
@@ -37,6 +36,7 @@ import { atHome, forwardRequests, regionRoutes, whereElse } from './region-route
 import { releaseRoutes } from './release-routes.ts';
 import { isGuest, patternOf, visitors } from './requester.ts';
 import { submitRestart } from './restart.ts';
+import { withRestoreFiles } from './restore-command.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
 import { secretsRoutes } from './secrets-route.ts';
 import type { ApiReply } from './serve.ts';
@@ -114,7 +114,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const named = 'transaction' in body ? await parts.engine.transaction(body.transaction) : null;
     const found =
       body.kind === 'restore' && known.ok
-        ? await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target))
+        ? await withRestoreFiles(parts, body, await hiddenUntilMs(parts, request, body.target))
         : ok(body);
     if (!found.ok) return found;
     const command = { ...found.value, ...(named && { transaction: named.id }), ...(await by()) };

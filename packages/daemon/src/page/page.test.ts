@@ -246,6 +246,8 @@ test('each role may ask exactly its own', async (t) => {
     ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_1.tar.gz' }), own],
     ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_/../x' }), nobody],
     ['POST /v1/commands', command({ kind: 'restore', target, file: 'almanac_1', fromService: 'almanac' }), nobody],
+    ['POST /v1/commands', command({ kind: 'restore', target, file: 'ghostlight_1', withParts: true }), operate],
+    ['POST /v1/commands', command({ kind: 'restore', target, file: '/x', withParts: true }), nobody],
     ['POST /v1/backups/try', { target }, own],
     ['POST /v1/backups/try', { target, file: '/x' }, nobody],
     ['POST /v1/backups/verify', { target, file: '/x' }, nobody],

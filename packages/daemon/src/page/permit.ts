@@ -32,6 +32,12 @@ function only(fields: string, rule: (asked: Routed) => Need = () => 'operate'): 
 const ofOwnBackup = ({ body: { target, file = '' } }: Routed): Need =>
   typeof file === 'string' && !file.includes('/') ? stewardOf(target) : null;
 
+/** The steward of an app need not be that of its parts. */
+function ofRestore(asked: Routed): Need {
+  const need = ofOwnBackup(asked);
+  return need !== null && 'withParts' in asked.body ? 'operate' : need;
+}
+
 /** Every route that a session may call, and the role that it needs. All else is refused. */
 export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need | Promise<Need>)>> = {
   'GET /v1/people': 'operate',
@@ -137,7 +143,8 @@ async function ofCommand(asked: Routed): Promise<Need> {
     // A further replica has the record TARGET~N.
     return stewardOf(target?.replace(/~\d+$/, ''));
   }
-  if (kind === 'restore') return only('kind operationId target file withCode reason expect', ofOwnBackup)(asked);
+  if (kind === 'restore')
+    return only('kind operationId target file withCode withParts reason expect', ofRestore)(asked);
   if ('newState' in asked.body || 'withoutUndo' in asked.body || 'triedCommit' in asked.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(asked.body) ? null : 'operate';

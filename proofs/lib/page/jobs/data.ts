@@ -54,6 +54,20 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await page.getByRole('region', { name: 'Last backup' }).getByText('(of an older backup)').waitFor();
   await look('overview');
 
+  const redisPort = String(Number(new URL(fleet.url).port) + 17);
+  const redis = async (...words: string[]): Promise<string> =>
+    (await fleet.idunn('exec', 'diary-redis', '--', 'redis-cli', '-p', redisPort, ...words)).out.trim();
+  await fleet.idunn('add', 'redis', '--to', target, '--port', redisPort);
+  await redis('SET', 'job', 'queued');
+  await fleet.idunn('backup', target, '--reason', 'with a job');
+  await Promise.all([redis('DEL', 'job'), diary.get('/write/c')]);
+  await page.goto('/services/diary?tab=backups');
+  await press(row('with a job'), 'Restore');
+  await page.getByLabel('Type diary').fill(target);
+  await page.getByLabel('Also restore diary-redis').check();
+  await submit(page, 'Restore', 'The data is restored.');
+  const withRedis = `${await served()} ${await redis('GET', 'job')}`;
+
   const file = basename(path);
   const claimed = await fleet.client.tryBackup({ target: 'ghostlight', file });
   const restore = { kind: 'restore', operationId: 'op-1', target, file };
@@ -68,6 +82,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
       claim('a restore brings back the data and its code', restored === '1 a'),
       claim('the backup before a restore undoes it, with its code', undone === '2 ab'),
       claim('a restore of the data alone keeps the live code', dataAlone === '2 a'),
+      claim('a restore takes the app’s Redis back to the same time', withRedis === '2 a queued'),
       claim(
         'the id of a backup is of no use to another service',
         !claimed.ok && claimed.refusal.reason.includes('of its own'),

@@ -29,6 +29,7 @@ import {
   type Steps,
 } from '../steps/steps.ts';
 import { checkCode, deploymentAfter, downUntilDeployed } from './restore-code.ts';
+import { awaitGroup, awaitParts, isWaitingForGroup } from './restore-group.ts';
 import { takeToStop } from './stop-everything.ts';
 
 const AFTER_FAILURE = 'This backup holds what a failed deployment left, which may be half migrated.';
@@ -65,10 +66,12 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
   const backup = verified.value;
   const deployment = yield* checkCode(tx, e, backup);
   // Do not stop the service if its release could not start again.
-  if (deployment === null && current?.plan === digest && !isGone(e, current.document.activation)) {
+  const checksFiles = deployment === null && !isWaitingForGroup(e);
+  if (checksFiles && current?.plan === digest && !isGone(e, current.document.activation)) {
     const files = yield* checkServingFiles(e, current, plan, tx.id);
     if (!files.ok) yield fail(files.refusal);
   }
+  yield* awaitGroup(tx, e);
   const taking = yield* takeToStop(tx, e);
   const restore = intentOf(e, plan, backup, claimedEpoch);
   const doubt = backup.unverified === true ? ', in which a running server’s files may not be consistent' : '';
@@ -193,6 +196,7 @@ export function* replaceState(
   // earlier crashes.
   const target = { restoredAt: e.now };
   if (outcome.ok) {
+    const warnings = yield* awaitParts(tx, e);
     const known = yield* acceptState(e, planOf(e, plan));
     const down = followedBy && (yield* downUntilDeployed(tx, e));
     const dropped = down?.target ?? (yield* dropMigrated(e, plan));
@@ -207,6 +211,7 @@ export function* replaceState(
       extra,
       target: { ...target, ...dropped, ...known },
       cut: null,
+      ...(warnings.length > 0 && { warnings }),
       ...(followedBy && { followedBy }),
     });
   }

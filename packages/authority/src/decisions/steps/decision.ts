@@ -17,7 +17,15 @@ export interface Entered {
   readonly atMs?: number;
 }
 
-type Content = 'plan' | 'incarnation' | 'activation' | 'takeover' | 'set-aside' | 'ready-proof' | 'data-version';
+type Content =
+  | 'plan'
+  | 'incarnation'
+  | 'activation'
+  | 'takeover'
+  | 'set-aside'
+  | 'ready-proof'
+  | 'data-version'
+  | 'restore-group';
 
 /** Content, proofs and consents that are written with the step. Never the records that the engine maintains itself. */
 export type ExtraWrite =

@@ -3,6 +3,7 @@ import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn
 import type { NamedPolicy, Plan, SealedRelease } from '@idunn/release';
 import type { GraphEvidence } from '../../model/graph-evidence.ts';
 import type { MachineEvidence } from '../../model/machine-evidence.ts';
+import type { RestoreGroupEvidence } from '../../model/restore-group-evidence.ts';
 import type { SiteEvidence } from '../../model/site-effects.ts';
 import { DEFAULT_CAPABILITIES, type DriverCapabilities } from '../../ports/capabilities.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
@@ -138,6 +139,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly dataVersion?: DataVersionRecord | null;
   /** Set while a restore with its code is planned. */
   readonly restoreCode?: RestoreCode;
+  /** Set if an app is restored with its parts. */
+  readonly restoreGroup?: RestoreGroupEvidence;
   readonly site?: SiteEvidence;
   /** Absent if the transaction cannot be in rollout stages now. */
   readonly rollout?: RolloutEvidence;

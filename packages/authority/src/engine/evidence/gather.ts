@@ -12,6 +12,7 @@ import { readRollout } from '../rollout/rollout-ports.ts';
 import { readSite } from '../site/read-site.ts';
 import { launchIn, NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
 import { readPods } from './read-pods.ts';
+import { readRestoreGroup } from './read-restore-group.ts';
 import { currentPlan } from './readings.ts';
 
 /** How long a reading before the handover counts as fresh. */
@@ -41,6 +42,7 @@ export async function gather(
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
   const code = run.tx.request.kind === 'restore' && phase === 'planned' && (await readRestoreCode(core, run, plan));
+  const restoreGroup = run.tx.request.kind === 'restore' && (await readRestoreGroup(core.journal, run.tx.id));
   const pauses =
     mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => traitsOf(state).comparesEveryRelease);
   const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
@@ -63,6 +65,7 @@ export async function gather(
     ...readings,
     ...stop,
     ...code,
+    ...(restoreGroup && { restoreGroup }),
     ...(replicas === undefined ? {} : { replicas }),
     ...pods,
     ...ofSite,

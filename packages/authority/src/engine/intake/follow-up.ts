@@ -3,7 +3,7 @@ import type { Persist } from '../../decisions/steps/decision.ts';
 import { requesterIn } from '../../records/requester.ts';
 import type { AppliedDecision } from '../actor/apply.ts';
 import type { Journal } from '../journal.ts';
-import { type CommandRecords, commandRecords } from './intake.ts';
+import { type CommandRecords, commandRecords } from './command-records.ts';
 import { keepReceipt } from './receipts.ts';
 
 /** The records of the deployment that follows a restore. The commit that ends the restore writes them (I12). */

@@ -17,22 +17,20 @@ import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips
 import { targetOf } from '../../model/replica-name.ts';
 import { placesOf } from '../../ports/capabilities.ts';
 import type { EngineOptions, FleetPorts } from '../../ports/engine-ports.ts';
-import type { MoveRequest } from '../../records/move.ts';
 import type { OperationRecord } from '../../records/operation.ts';
-import { expectIn, type Preconditions, type WithPreconditions } from '../../records/preconditions.ts';
+import { type Preconditions, type WithPreconditions } from '../../records/preconditions.ts';
 import { isPastKeeping } from '../../records/receipts.ts';
-import { askedEntry, requesterIn } from '../../records/requester.ts';
+import { requesterIn } from '../../records/requester.ts';
 import { flipsOf, onDuty, QUEUE_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';
-import { isInStages, newTransaction, type TransactionRecord } from '../../records/transaction.ts';
+import { isInStages } from '../../records/transaction.ts';
 import type { Command, OperationReceipt, Requester } from '../api.ts';
 import { type Journal, put, type Versioned } from '../journal.ts';
+import { type CommandRecords, commandRecords, endsTarget, INSTANCE, partsOf, requestOf } from './command-records.ts';
 import { conditionsOf, whyChanged } from './preconditions.ts';
 import { keepReceipt, noReceipt, readReceipts } from './receipts.ts';
 
 /** Maximum attempts before intake refuses a command that keeps conflicting with the engine's own commits. */
 export const INTAKE_ATTEMPTS = 32;
-/** The instance name of the daemon's own machine. */
-const INSTANCE = 'local';
 
 export interface IntakeContext {
   readonly ports: FleetPorts;
@@ -84,16 +82,8 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
     }
     const target = held?.value ?? blankTarget(command.target, ports.machineOf(targetOf(command.target)));
-    if (target.queue.length > Math.min(options.queueDepth?.() ?? QUEUE_LIMIT, QUEUE_LIMIT)) {
-      return refused(
-        refusal('queue-full', `${target.queue.length} commands are ahead of this one on ${command.target}.`),
-      );
-    }
-    // A removal deletes the queue with the target, so nothing may wait behind it (I12).
-    const last = target.queue.length === 0 ? null : await journal.read('transaction', target.queue.at(-1) ?? '');
-    if (last?.value.request.kind === 'remove') {
-      return refused(refusal('target-being-removed', `${last.value.id} is removing ${command.target}.`));
-    }
+    const closed = await whyQueueClosed(context, target);
+    if (closed !== null) return refused(closed);
     const isOfProcess = OF_PROCESS.has(command.kind);
     if (isOfProcess && servedSite(target) !== null)
       return refused(hasNoProcess(command.target, `idunn ${command.kind}`));
@@ -144,21 +134,26 @@ export async function answerIfChanged(
   return mayHaveRun ? noReceipt(asked.operationId) : refused(why);
 }
 
-/** The precondition fields of an operation's record, including the generation that results from a successful commit. */
-export function preconditionsOf(
-  { expect }: WithPreconditions,
-  writesDesired: boolean,
-): Pick<OperationRecord, 'expect' | 'result'> {
-  if (expect === undefined) return {};
-  return { expect, result: { generation: writesDesired ? expect.stateVersion + 1 : expect.generation } };
+async function whyQueueClosed(
+  { options, journal }: IntakeContext,
+  { target, queue }: TargetRecord,
+): Promise<Refusal | null> {
+  if (queue.length > Math.min(options.queueDepth?.() ?? QUEUE_LIMIT, QUEUE_LIMIT)) {
+    return refusal('queue-full', `${queue.length} commands are ahead of this one on ${target}.`);
+  }
+  // A removal deletes the queue with the target, so nothing may wait behind it (I12).
+  const last = queue.length === 0 ? null : await journal.read('transaction', queue.at(-1) ?? '');
+  if (last?.value.request.kind !== 'remove') return null;
+  return refusal('target-being-removed', `${last.value.id} is removing ${target}.`);
 }
 
 async function accept(
-  { ports, journal }: IntakeContext,
+  context: IntakeContext,
   command: Command,
   target: TargetRecord,
   held: { readonly target: Versioned<TargetRecord> | null; readonly receipts: readonly Mutation[] },
 ): Promise<Outcome<OperationReceipt> | 'conflict'> {
+  const { ports, journal } = context;
   const now = moment(ports.clock);
   const transaction = ports.ids.fresh('tx');
   const intake = { transaction, machine: target.machine, ahead: await aheadOf(journal, target), now };
@@ -173,7 +168,11 @@ async function accept(
     const code = { target: command.target, transaction, deployment: ports.ids.fresh('tx') };
     mutations.push(put('restore-code', transaction, { schema: 'idunn.restore-code/v1', ...code }));
   }
-  const result = await journal.commit(mutations, history, conditionsOf(command, 'desired', command.target));
+  const parts = await queueParts(context, command, transaction, now);
+  if (!parts.ok) return parts;
+  mutations.push(...parts.value.mutations);
+  const entries = [...history, ...parts.value.history];
+  const result = await journal.commit(mutations, entries, conditionsOf(command, 'desired', command.target));
   switch (result.kind) {
     case 'committed':
       return ok(receiptOf(operation, result.generations[0] ?? result.stateVersion, false));
@@ -184,109 +183,40 @@ async function accept(
   }
 }
 
-export interface CommandRecords {
-  readonly operation: OperationRecord;
-  /** The operation comes first. */
-  readonly mutations: readonly Mutation[];
-  readonly history: readonly HistoryDraft[];
-}
-
-/** The records of an accepted command, without its place in the queue. */
-export function commandRecords(
+/**
+ * The writes that queue the restores of an app's parts. They share the commit and the receipt of the app's (I12). So
+ * two such commands have the same order in every queue, and cannot wait for each other.
+ */
+async function queueParts(
+  context: IntakeContext,
   command: Command,
-  {
-    transaction,
-    machine,
-    ahead,
-    now,
-  }: Pick<OperationRecord, 'transaction' | 'ahead'> & { machine: string; now: Moment },
-): CommandRecords {
-  const by = requesterIn(command);
-  const request = requestOf(command);
-  const tx = newTransaction({
-    id: transaction,
-    target: command.target,
-    instance: INSTANCE,
-    machine,
-    operation: command.operationId,
-    ...by,
-    request,
-    intakeAt: now,
-  });
-  const writesDesired = command.kind === 'up' || command.kind === 'rollback' || endsTarget(command);
-  const operation: OperationRecord = {
-    schema: 'idunn.operation/v1',
-    operation: command.operationId,
-    target: command.target,
-    ...by,
-    request,
-    ...preconditionsOf(command, writesDesired),
-    transaction: tx.id,
-    ahead,
-    at: now,
-  };
-  const mutations: Mutation[] = [
-    put('operation', command.operationId, operation, 'absent'),
-    put('transaction', tx.id, tx, 'absent'),
-  ];
-  if (writesDesired) {
+  ofApp: string,
+  now: Moment,
+): Promise<Outcome<Pick<CommandRecords, 'mutations' | 'history'>>> {
+  const { ports, journal } = context;
+  const app = { target: command.target, transaction: ofApp };
+  const group = { schema: 'idunn.restore-group/v1', isReady: false } as const;
+  const mutations: Mutation[] = [];
+  const history: HistoryDraft[] = [];
+  const peers: (typeof app)[] = [];
+  for (const { target, file } of partsOf(command)) {
+    const held = await journal.read('target', target);
+    const record = held?.value ?? blankTarget(target, ports.machineOf(target));
+    const closed = await whyQueueClosed(context, record);
+    if (closed !== null) return refused(closed);
+    const transaction = ports.ids.fresh('tx');
+    const own = { kind: 'restore', target, file, operationId: command.operationId, ...requesterIn(command) } as const;
+    const records = commandRecords(own, { transaction, machine: record.machine, ahead: [], now });
     mutations.push(
-      put('desired', command.target, {
-        schema: 'idunn.desired/v1',
-        target: command.target,
-        desired: endsTarget(command) ? 'down' : 'up',
-        ref: command.kind === 'up' ? command.ref : null,
-        operation: command.operationId,
-        ...by,
-        at: now,
-      }),
+      ...records.mutations.filter(({ key }) => key.kind !== 'operation'),
+      put('target', target, { ...record, queue: [...record.queue, transaction] }, held?.generation ?? 'absent'),
+      put('restore-group', transaction, { ...group, target, transaction, role: 'part', peers: [app] }),
     );
+    history.push(...records.history);
+    peers.push({ target, transaction });
   }
-  const body = { transaction: tx.id, operation: command.operationId, request, ...expectIn(command) };
-  const entry = askedEntry(by, { kind: 'command.accepted', subject: command.target, atMs: now.wallMs, body });
-  return { operation, mutations, history: [entry] };
-}
-
-export const endsTarget = ({ kind }: { readonly kind: string }): boolean => kind === 'down' || kind === 'remove';
-
-const allowanceOf = ({ allowBreaking }: Extract<Command, { kind: 'up' | 'rollback' }>) =>
-  allowBreaking === undefined ? {} : { allowBreaking };
-
-function requestOf(
-  command: Command,
-): Exclude<TransactionRecord['request'], { kind: 'continuity' | 'replicate' } | MoveRequest> {
-  switch (command.kind) {
-    case 'up':
-      return {
-        kind: 'up',
-        ref: command.ref,
-        ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
-        ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
-        ...(command.noCache === undefined ? {} : { noCache: true }),
-        ...(command.newState === undefined ? {} : { newState: true }),
-        ...(command.withoutUndo === undefined ? {} : { withoutUndo: true }),
-        ...allowanceOf(command),
-      };
-    case 'rollback':
-      return { kind: 'rollback', to: command.to, ...allowanceOf(command) };
-    case 'takeover':
-      return { kind: 'takeover', confirm: command.confirm };
-    case 'restore':
-      return {
-        kind: 'restore',
-        file: command.file,
-        ...(command.keepsDatabase && { keepsDatabase: true }),
-        ...(command.fromService !== undefined && { fromService: command.fromService }),
-      };
-    case 'restart':
-      return { kind: 'restart' };
-    case 'scale':
-      return { kind: 'scale', replicas: command.replicas };
-    case 'down':
-      return { kind: 'down' };
-    case 'remove':
-      return { kind: 'remove', deleteState: command.deleteState };
-  }
+  if (peers.length > 0) mutations.push(put('restore-group', ofApp, { ...group, ...app, role: 'app', peers }));
+  return ok({ mutations, history });
 }
 
 /**
@@ -337,7 +267,7 @@ export function repeated({ value, generation }: Versioned<OperationRecord>, aske
   return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));
 }
 
-/** Like `repeated`. It also compares `withCode`, which has a record of its own. */
+/** Like `repeated`. It also compares `withCode` and `parts`, which have records of their own. */
 async function repeatedCommand(
   journal: Journal,
   known: Versioned<OperationRecord>,
@@ -345,10 +275,17 @@ async function repeatedCommand(
 ): Promise<Outcome<OperationReceipt>> {
   const receipt = repeated(known, { ...command, request: requestOf(command) });
   if (!receipt.ok || command.kind !== 'restore') return receipt;
-  const hadCode = (await journal.read('restore-code', known.value.transaction)) !== null;
-  if (hadCode === (command.withCode === true)) return receipt;
-  const reason = `The operation ${command.operationId} was a restore ${hadCode ? 'with' : 'without'} its code.`;
-  return refused(refusal('operation-conflict', reason));
+  const options = [
+    ['restore-code', 'code', command.withCode === true],
+    ['restore-group', 'parts', partsOf(command).length > 0],
+  ] as const;
+  for (const [kind, what, isWanted] of options) {
+    const had = (await journal.read(kind, known.value.transaction)) !== null;
+    if (had === isWanted) continue;
+    const reason = `The operation ${command.operationId} was a restore ${had ? 'with' : 'without'} its ${what}.`;
+    return refused(refusal('operation-conflict', reason));
+  }
+  return receipt;
 }
 
 export const receiptOf = (record: OperationRecord, stateVersion: number, isRepeat: boolean): OperationReceipt => ({

@@ -10,14 +10,8 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { applyPersist } from '../actor/apply.ts';
 import type { OperationReceipt, TransactionResult, Withdrawal } from '../api.ts';
 import { put, type Versioned } from '../journal.ts';
-import {
-  answerIfChanged,
-  INTAKE_ATTEMPTS,
-  type IntakeContext,
-  preconditionsOf,
-  receiptOf,
-  repeated,
-} from './intake.ts';
+import { preconditionsOf } from './command-records.ts';
+import { answerIfChanged, INTAKE_ATTEMPTS, type IntakeContext, receiptOf, repeated } from './intake.ts';
 import { conditionsOf } from './preconditions.ts';
 import { keepReceipt } from './receipts.ts';
 

@@ -5,7 +5,7 @@ import { type MachinePorts, machineFor } from '../../ports/engine-ports.ts';
 import type { Tally } from '../../ports/share-port.ts';
 import { isInStages, isShared, type TransactionRecord } from '../../records/transaction.ts';
 import type { EngineCore } from '../core.ts';
-import { endsTarget } from '../intake/intake.ts';
+import { endsTarget } from '../intake/command-records.ts';
 
 /** Returns `null`, without reading anything, if the transaction cannot be in rollout stages now. */
 export function readRollout(

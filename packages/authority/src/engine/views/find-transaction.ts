@@ -9,9 +9,14 @@ export async function findTransaction(journal: Journal, id: string): Promise<Ver
   return whole ?? (digits === undefined ? null : journal.readByPrefix('transaction', `tx-${digits}`));
 }
 
-/** Adds the deployment that has followed a restore with its code. */
+/** Adds the deployment that has followed a restore with its code, and the restores of an app's parts. */
 export async function withFollowUp(journal: Journal, restore: TransactionView): Promise<TransactionView> {
   const code = await journal.read('restore-code', restore.id);
   const deployment = code && (await journal.read('transaction', code.value.deployment));
-  return deployment === null ? restore : { ...restore, followedBy: deployment.value.id };
+  const group = (await journal.read('restore-group', restore.id))?.value;
+  return {
+    ...restore,
+    ...(deployment && { followedBy: deployment.value.id }),
+    ...(group?.role === 'app' && { parts: group.peers }),
+  };
 }

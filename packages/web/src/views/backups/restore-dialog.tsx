@@ -3,6 +3,7 @@ import { useRef, useState } from 'react';
 import { startTask } from '../../actions/task.tsx';
 import { FormDialog } from '../../components/form.tsx';
 import { Ago, dateTimeText } from '../../components/index.ts';
+import { mayOperate, useSession } from '../../session.ts';
 import { checkRestore, type Restore, restore } from './restore.ts';
 
 /** Names the task of a service's backups. `useTask` with this key gives a restore's progress and outcome. */
@@ -12,10 +13,15 @@ export const backupTask = (target: string): string => `backups ${target}`;
 export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClose: () => void }) {
   const { target, admitted } = first.status;
   const { revision, takenAt, file, parts = [], flaws, project } = first.backup;
-  const lacking = [...parts.map((part) => part.target), ...(project?.unprotected ?? [])];
+  const isOperator = mayOperate(useSession());
+  const offered = parts.filter((part) => isOperator && part.file !== null).map((part) => part.target);
+  const [withParts, setWithParts] = useState(false);
+  const left = parts.map((part) => part.target).filter((part) => !withParts || !offered.includes(part));
+  const lacking = [...left, ...(project?.unprotected ?? [])];
   const [wantsCode, setWantsCode] = useState(first.withCode);
   const isOtherCode = admitted?.revision !== revision;
-  const request = { ...first, withCode: wantsCode && isOtherCode };
+  const request = { ...first, withCode: wantsCode && isOtherCode, withParts };
+  const flags = [...(request.withCode ? ['--with-code'] : []), ...(withParts ? ['--with-parts'] : [])];
   // Whoever closes the dialog during the checks has withdrawn the request.
   const shown = useRef<HTMLParagraphElement>(null);
   return (
@@ -23,7 +29,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
       title={`Restore the data of ${target}`}
       submitLabel="Restore"
       confirmName={target}
-      command={['restore', target, '--from', file, ...(request.withCode ? ['--with-code'] : [])]}
+      command={['restore', target, '--from', file, ...flags]}
       send={() => checkRestore(request)}
       onDone={() =>
         shown.current && startTask(backupTask(target), (report) => restore(request, report), { isDurable: true })
@@ -39,6 +45,13 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
       <p>Idunn first keeps the present data as a backup “Before a restore”. Restore that one to undo this.</p>
       {lacking.length > 0 && <p>Not restored with it: {lacking.join(', ')}.</p>}
       {flaws.length > 0 && <p className="notice warn">This backup is not exact: {flaws.join('; ')}</p>}
+      {offered.length > 0 && (
+        <label>
+          <input type="checkbox" checked={withParts} onChange={(event) => setWithParts(event.target.checked)} /> Also
+          restore {offered.join(' and ')} to the same time. Jobs that were queued then run again, and newer ones are
+          lost.
+        </label>
+      )}
       {isOtherCode && (
         <label>
           <input type="checkbox" checked={wantsCode} onChange={(event) => setWantsCode(event.target.checked)} /> Also

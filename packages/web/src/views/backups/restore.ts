@@ -1,4 +1,4 @@
-// The requests of `idunn restore`, with and without `--with-code`.
+// The requests of `idunn restore`, with and without `--with-code` and `--with-parts`.
 import type { Answer, BackupAnswer, BackupTrial, TargetStatus } from '@idunn/client';
 import { commitText } from '@idunn/client/timeline';
 import { awaitTransaction, type ReportProgress, runCommand, type TaskState } from '../../actions/task.tsx';
@@ -8,6 +8,7 @@ export interface Restore {
   readonly status: TargetStatus;
   readonly backup: BackupAnswer;
   readonly withCode: boolean;
+  readonly withParts?: boolean;
 }
 
 /** The page names a backup by its id, never by its path. */
@@ -31,15 +32,25 @@ export async function checkRestore({ status, backup, withCode }: Restore): Promi
 }
 
 /** Sends one command, and reports on it. The daemon finishes it even if the page is closed. */
-export async function restore({ status, backup, withCode }: Restore, report: ReportProgress): Promise<TaskState> {
+export async function restore(
+  { status, backup, withCode, withParts }: Restore,
+  report: ReportProgress,
+): Promise<TaskState> {
   const { target } = status;
   report(`Restoring ${target}…`);
-  const restored = await runCommand({ kind: 'restore', target, file: idOf(backup), ...(withCode && { withCode }) });
+  const along = { ...(withCode && { withCode }), ...(withParts && { withParts }) };
+  const restored = await runCommand({ kind: 'restore', target, file: idOf(backup), ...along });
   if (!restored.ok) {
     const text = restored.isOpen ? 'The timeline will show how the restore ends.' : 'The data was not restored.';
     return { ...restored, tone: 'bad', text };
   }
-  const { phases, result, followedBy } = restored.value;
+  const { phases, result, followedBy, parts = [] } = restored.value;
+  for (const part of parts) {
+    const ended = await awaitTransaction(part.transaction);
+    if (ended.ok) continue;
+    const text = `${target} is restored, but ${part.target} ${ended.isOpen ? 'may not be' : 'is not'}.`;
+    return { ...ended, tone: 'bad', text };
+  }
   const isKept = phases.at(-1)?.note?.includes('_replaced');
   const undo = isKept ? 'To undo this, restore the newest backup “Before a restore”.' : phases.at(-1)?.note;
   const notes = [undo, ...(result?.warnings ?? [])].join(' ');
