@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKUP_EPOCH, BACKUPS } from './ports/restore.ts';
 import { run } from './run.ts';
-import { CALM, GATED, type Scenario, scenarioOf } from './scenario.ts';
+import { Scaling } from './scaling.ts';
+import { CALM, GATED, POSTGRES, type Scenario, scenarioOf } from './scenario.ts';
 import { dice } from './seed.ts';
 import type { TargetShape } from './world/sources.ts';
 import type { World } from './world/world.ts';
@@ -68,6 +69,19 @@ test('a target that is down is restored, and stays down', async () => {
     orders: [{ atMs: 400, kind: 'down', target: 'app' }, ...orders],
   });
   assert.deepEqual([violations, standing(world)], [[], [true, false]]);
+});
+
+test('a target that is down gets its first database, under another plan than the one that served last', async () => {
+  const shapes: { app: TargetShape } = { app: { stores: 0, routed: true } };
+  const operator = new Scaling({ shapes });
+  const { simulation } = operator;
+  await operator.resultOf(await operator.give({ kind: 'up', ref: 'good/1' }));
+  await operator.resultOf(await operator.give({ kind: 'down' }));
+  shapes.app = POSTGRES;
+  const restore = await operator.give({ kind: 'restore', file: BACKUPS.good });
+  await simulation.pass(2_000);
+  assert.deepEqual(simulation.faults, []);
+  assert.partialDeepStrictEqual(await operator.resultOf(restore), { outcome: 'done', refusal: null });
 });
 
 const SEEDS = Number(process.env['RESTORE_SEEDS'] ?? 15);

@@ -96,13 +96,6 @@ test('a restore moves a target only once it is down, and only with a good backup
   assert.deepEqual([await run('restore'), sim.engine?.machineOf('app'), living()], ['done', 'local', []]);
 });
 
-test('a target that is down is restored under another plan than the one that served last', async () => {
-  const { sim, run, bind } = await serving(THERE);
-  assert.deepEqual([await run('up'), await run('down')], ['admitted', 'done']);
-  bind(null);
-  assert.deepEqual([await run('restore'), sim.faults], ['done', []]);
-});
-
 test('the target of a destroyed machine is restored on another, also if the daemon dies meanwhile', async () => {
   for (const afterMs of EVERY_POINT ? Array.from({ length: 30 }, (_, at) => at * 2) : [0, 10, 20]) {
     const { sim, network, submit, run, bind, living } = await serving(THERE);
