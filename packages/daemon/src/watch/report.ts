@@ -25,8 +25,9 @@ export function causeOf({ shown }: Watch): readonly [IncidentCode, string] | nul
 
 /** The command comes last and has no full stop, so that it can be pasted. */
 export function remedyOf({ shown, advice }: Watch, code: string): string | undefined {
-  // If `many-errors` opened first, it stands for the watch's own incident.
-  const isOwn = code === INCIDENTS[shown.state] || (code === 'many-errors' && shown.state === 'errors');
+  // If one of these opened first, it stands for the watch's own incident.
+  const standsIn = (code === 'many-errors' || code === 'unhealthy') && shown.state === 'errors';
+  const isOwn = code === INCIDENTS[shown.state] || standsIn;
   if (!isOwn || advice === null) return undefined;
   return advice.command === undefined ? advice.text : `${advice.text}: ${advice.command}`;
 }

@@ -258,6 +258,19 @@ test('a symptom opens no incident while another explains it, but does if it last
   assert.deepEqual(told.slice(2), ['opened unhealthy']);
 });
 
+test('errors that have just ended do not hide those of the next deployment', async () => {
+  const { daemon, pass, told } = incidentBench();
+  const app = daemon();
+  await app.begin();
+  app.registry.report('app', amiss('many-errors'), 'health');
+  await pass(30_000);
+  app.registry.report('app', WELL, 'health');
+  await pass(10_000);
+  app.registry.report('app', amiss('errors-after-deployment'), 'deployments');
+  await pass(2_000);
+  assert.deepEqual(told, ['opened many-errors', 'closed many-errors', 'opened errors-after-deployment']);
+});
+
 test('a hung program has one incident, whether its check or its presence tells first', async () => {
   for (const [apartMs, first] of [
     [30_000, 'unhealthy'],

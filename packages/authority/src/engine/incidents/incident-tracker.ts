@@ -188,7 +188,9 @@ export class IncidentTracker {
 
   #isExplained(target: string, code: IncidentCode): boolean {
     if (this.#open.has(incidentKey(target, code))) return false;
-    const sinceMs = this.#ports.clock.monotonicMs() - EXPLAINS_AFTER_CLOSE_MS;
+    // The watch counts only the requests since its deployment, so a problem that has ended does not explain them.
+    const outlastsMs = code === 'errors-after-deployment' ? 0 : EXPLAINS_AFTER_CLOSE_MS;
+    const sinceMs = this.#ports.clock.monotonicMs() - outlastsMs;
     return explainedBy(code).some((other) =>
       [incidentKey(target, other), incidentKey(WHOLE_FLEET, other)].some(
         (key) =>
