@@ -64,6 +64,8 @@ export interface LocalHost extends Host {
   readonly containers: ProjectContainers;
   /** Servers run only on the daemon's machine. Absent on Windows. */
   readonly redisWrites?: ReadRedisWrites;
+  /** Copies a server's snapshot beside a backup of its app. `null` leaves that place empty. */
+  readonly placeSnapshot: (snapshot: string | null, place: string) => Promise<void>;
   /** The free memory, and the disks of these directories. */
   readonly headroomOf: (directories: readonly string[]) => Promise<Headroom>;
   /** What the attendant reports about itself and its programs. */

@@ -22,6 +22,7 @@ const PURE: ReadonlySet<string> = new Set([
   'outermost',
   'redactPaths',
   'routeCapabilities',
+  'snapshotNote',
   'stateEntries',
 ]);
 

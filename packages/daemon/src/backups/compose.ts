@@ -106,7 +106,7 @@ export function composeBackups(
       uploader.taken();
       uploader.look();
       const answer = await answered(taken);
-      return answer.ok && to !== undefined ? withPartsBeside(answer.value) : answer;
+      return answer.ok && to !== undefined ? withPartsBeside(drivers.hosts.local, answer.value) : answer;
     },
     check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
     try: (...asked) => trials.try(...asked),

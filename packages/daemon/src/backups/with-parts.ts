@@ -1,6 +1,7 @@
 // The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
 import type { BackupAnswer, Backups } from '@idunn/client';
-import { type BackupFile, placeSnapshot } from '@idunn/drivers';
+import type { BackupFile } from '@idunn/drivers';
+import type { LocalHost } from '@idunn/host';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, snapshotBeside } from '@idunn/kernel';
 import type { Fleet } from '@idunn/release';
 import { backupOfServer, onlyDataIn, partsWithData, snapshotTaker, storesIn } from '../fleet/apps.ts';
@@ -38,13 +39,13 @@ export function partsOfListing(fleet: Fleet, app: string): Pick<Backups, 'partsW
 }
 
 /** A backup that was written elsewhere takes its snapshots along. Servers run only on the daemon's machine. */
-export async function withPartsBeside(backup: BackupAnswer): Promise<Outcome<BackupAnswer>> {
+export async function withPartsBeside(host: LocalHost, backup: BackupAnswer): Promise<Outcome<BackupAnswer>> {
   const parts: NonNullable<BackupAnswer['parts']> = [];
   for (const part of backup.parts ?? []) {
     const file = snapshotBeside(backup.file, part.target);
     parts.push({ ...part, file: part.file && file });
     try {
-      await placeSnapshot(part.file, file);
+      await host.placeSnapshot(part.file, file);
     } catch (error) {
       const reason = `${backup.file} is written, but lacks the data of ${part.target}: ${messageOf(error)}.`;
       return refused(refusal('backup-failed', reason));
