@@ -4,6 +4,7 @@ import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { placePrivate, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
+import { unescaped } from '../model.ts';
 import { LABEL, privateDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type ExecCommand, type ProjectContainer, succeedsIn } from './engine-api.ts';
@@ -26,7 +27,7 @@ const hooksFile = (directory: string): string => join(directory, 'pre-stop.json'
  */
 export function savePreStopHooks({ model, placement }: RunnableProject): Promise<void> {
   const hooks = mapValues(model.services, (service) => service['pre_stop'] ?? []);
-  return placePrivate(hooksFile(placement.privateDirectory), JSON.stringify(hooks));
+  return placePrivate(hooksFile(placement.privateDirectory), unescaped(JSON.stringify(hooks)));
 }
 
 async function hooksOf(context: ComposeContext, { labels, service }: ProjectContainer): Promise<readonly Hook[]> {
