@@ -108,10 +108,9 @@ export function releaseParts(
       const rows = await on(plan).lease.read(state);
       if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };
       const found = rows.kind === 'seen' ? stateIn(state, rows.value) : null;
-      const live = record.admitted && { ...record.admitted, isSamePlan: last !== undefined && isSamePlan(plan, last) };
+      const isOnDuty = record.admitted !== null && last !== undefined && isSamePlan(plan, last);
       const dataVersion = await readRecord(store, 'data-version', plan.target);
-      const isCurrent =
-        live !== null && hasMigrated(currentVersion({ target: record, dataVersion }), plan, live, found);
+      const isCurrent = hasMigrated(currentVersion({ target: record, dataVersion }), plan, isOnDuty, found);
       const chosen = migrationFor(record, plan, found, isCurrent);
       if (!chosen.ok) return { migration: null, refusal: chosen.refusal };
       if (chosen.value === null) return { migration: null, refusal: null };

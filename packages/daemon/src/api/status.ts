@@ -58,16 +58,10 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
   };
 }
 
-/** Nothing is awaited between the two, so that a watch's verdict agrees with the incidents in its target's view. */
-async function viewsWithWatches(parts: ApiParts, only: readonly string[] | undefined) {
-  const views = await viewsOf(parts, only);
-  return { views, watches: new Map(views.map(({ target }) => [target, parts.watching?.statusOf(target)])) };
-}
-
 /** Every target, or those of `only` that exist, by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
   const adoptions = parts.adoptions?.look();
-  const [attended, { views, watches }] = await Promise.all([parts.attended(only), viewsWithWatches(parts, only)]);
+  const [attended, views] = await Promise.all([parts.attended(only), viewsOf(parts, only)]);
   const runsAs = await parts.runsAs(views);
   const needs = await parts.graphViews?.dependencies(views);
   const projects = new Map(
@@ -92,7 +86,7 @@ export async function readTargets(parts: ApiParts, only?: readonly string[]): Pr
       const project = projects.get(view.target);
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
-      const watch = watches.get(view.target);
+      const watch = parts.watching?.statusOf(view.target);
       const more = {
         ...(symptom && { symptom }),
         ...(watch && { watch }),

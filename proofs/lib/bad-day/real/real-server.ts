@@ -25,6 +25,11 @@ export async function realServer(scope: Scope, sequence: Sequence): Promise<Serv
     return response.ok ? (JSON.parse(body) as Omit<AppState, 'works'>) : null;
   }
 
+  async function readStatus() {
+    const { targets } = valueOf(await client.status(project.name));
+    return targets.find(({ target }) => target === project.name) ?? assert.fail();
+  }
+
   return {
     service: project.name,
     ledger,
@@ -36,8 +41,9 @@ export async function realServer(scope: Scope, sequence: Sequence): Promise<Serv
     },
     backups: async () => valueOf(await client.backups(project.name)).backups,
     async status() {
-      const { targets } = valueOf(await client.status(project.name));
-      const { transaction, watch, incidents } = targets.find(({ target }) => target === project.name) ?? assert.fail();
+      // A status is not of one instant, so the incidents are read after the watch's verdict.
+      const { watch } = await readStatus();
+      const { transaction, incidents } = await readStatus();
       // The status shows a cause a second before it becomes an incident.
       const recorded = valueOf(await client.incidents({ subject: project.name })).incidents.map(({ code }) => code);
       return {

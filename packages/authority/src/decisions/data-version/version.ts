@@ -78,7 +78,7 @@ export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, pl
 }
 
 /**
- * Whether this commit serves data that a later one has migrated, as after a rollback. Its own migrations must not run
+ * Whether a later commit has migrated this commit's data, as before a rollback. Its own migrations must not run
  * then, because many tools refuse a database with migrations that they do not know.
  */
 export const isBehindData = ({ revision, migratedBy, lacks }: DataVersion, commit: string): boolean =>

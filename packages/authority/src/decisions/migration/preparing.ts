@@ -34,9 +34,8 @@ export function* planMigration(
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // A new state may have no tables, even for the build that runs now.
-  const live = asksForNewState(tx) ? null : onDuty(e.target);
-  const isMigrated =
-    live !== null && hasMigrated(currentVersion(e), plan, { ...live, isSamePlan: live.plan === digest }, found);
+  const isLive = onDuty(e.target)?.plan === digest;
+  const isMigrated = !asksForNewState(tx) && hasMigrated(currentVersion(e), plan, isLive, found);
   const isCurrent = isMigrated || repeatsRollback(tx, e);
   const chosen = migrationFor(e.target, plan, found, isCurrent);
   if (!chosen.ok) return yield fail(chosen.refusal);
@@ -46,15 +45,10 @@ export function* planMigration(
 }
 
 /** Whether the data needs no release command of this plan. New settings run it again, but not after a rollback. */
-export function hasMigrated(
-  version: DataVersion,
-  plan: Plan,
-  live: { readonly revision: string; readonly isSamePlan: boolean },
-  found: FoundState | null,
-): boolean {
-  if (live.isSamePlan) return !needsDeployment(version, plan);
+export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, found: FoundState | null): boolean {
+  if (isLive) return !needsDeployment(version, plan);
   const hasSameStores = found !== null && plan.state !== null && layoutOf(found.state) === layoutOf(plan.state);
-  return hasSameStores && live.revision === plan.source.commit && isBehindData(version, live.revision);
+  return hasSameStores && isBehindData(version, plan.source.commit);
 }
 
 /**
