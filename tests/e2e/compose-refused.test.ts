@@ -47,7 +47,7 @@ test('after a rollback, a variable can change, and a bad migration is still stop
   await project.commit({ 'compose.yaml': withMigration(2) });
   await project.must('up', 'guestbook');
   await project.must('rollback', 'guestbook');
-  await project.must('env', 'set', 'guestbook', 'MODE=quiet');
+  assert.match(await project.must('env', 'set', 'guestbook', 'MODE=quiet'), /Idunn did not run extra/);
   const before = await project.containers();
   assert.match(await docker('exec', before['web']?.id ?? '', 'env'), /MODE=quiet/);
   await project.commit({ 'compose.yaml': withMigration(3, 'rm /entries/all && false') });

@@ -58,6 +58,8 @@ export interface LaunchRequest {
   readonly leastReady?: number;
   /** A new build is deployed, so its one-off programs run too. Only set with the trait `keepsUnchanged`. */
   readonly runsOneOffs?: true;
+  /** A deployment skips those programs, because a later commit has migrated the data. */
+  readonly isBehindData?: true;
 }
 
 /** What is to run next on a target whose state has the trait `keepsUnchanged`. */

@@ -61,6 +61,8 @@ export type PrepareProject = (
 
 export interface StartOrders {
   readonly runsOneOffs: boolean;
+  /** A deployment must not break a container that worked. A restart or a rollback serves whatever it can. */
+  readonly isDeployment?: boolean;
   /**
    * Asked once the website listens, until it answers `true`. A text says what is wrong. Until then, crashes are
    * handled.

@@ -1,8 +1,10 @@
 // With the trait `keepsUnchanged`, processes belong to the target, and may outlast the activation that started them.
+
 import { type Plan, traitsOf } from '@idunn/release';
 import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { isBehindData, recordedVersion } from '../data-version/version.ts';
 import type { EffectOf, NextBuild } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type RetryOptions, repeat, retryForever, type Steps } from '../steps/steps.ts';
@@ -29,9 +31,13 @@ export const keptAfterAbort = (tx: TransactionRecord, e: DeployEvidence, subject
   tx.request.kind === 'continuity' ? keptFor(e, subject) : {};
 
 /** One-off programs are a deployment's migration. A rollback, a restart and the way back skip them. */
-export function oneOffsOf({ tx, kind, plan }: HandoverContext): { readonly runsOneOffs?: true } {
-  const migrates = kind === 'deployment' && (fencedMigration(tx)?.migrations.length ?? 0) > 0;
-  return migrates && keepsUnchanged(plan) ? { runsOneOffs: true } : {};
+export function oneOffsOf({ tx, e, kind, plan }: HandoverContext): {
+  readonly runsOneOffs?: true;
+  readonly isBehindData?: true;
+} {
+  if (kind !== 'deployment' || !keepsUnchanged(plan)) return {};
+  if ((fencedMigration(tx)?.migrations.length ?? 0) > 0) return { runsOneOffs: true };
+  return tx.request.kind === 'up' && isBehindData(recordedVersion(e), plan.source.commit) ? { isBehindData: true } : {};
 }
 
 /** Stops the processes that belong to no activation, and waits for the proof (I10). */

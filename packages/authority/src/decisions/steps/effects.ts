@@ -131,7 +131,14 @@ export interface EffectShapes extends SiteEffectShapes {
   /** `ahead`: the activation is a spare. */
   mint: { asks: { subject: Deployable; activation: string; ahead?: true }; answers: Activation };
   start: {
-    asks: { subject: Deployable; document: Activation; replicas?: number; leastReady?: number; runsOneOffs?: true };
+    asks: {
+      subject: Deployable;
+      document: Activation;
+      replicas?: number;
+      leastReady?: number;
+      runsOneOffs?: true;
+      isBehindData?: true;
+    };
     answers: WorkloadHandle;
   };
   scale: { asks: { handle: WorkloadHandle; count: number }; answers: 'scaled' };

@@ -45,6 +45,7 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly bootId: string;
   readonly phase: ProjectPhase;
   readonly runsOneOffs?: boolean;
+  readonly isBehindData?: boolean;
   readonly epoch?: number;
   readonly running?: RunningProject;
   /** Why the start failed. */

@@ -82,16 +82,18 @@ export class ActivationOwner {
 
   async #start(): Promise<Outcome<RunningProject>> {
     const { compose, probe, ports } = this.#context;
-    const { target, release, launch, health, runsOneOffs = false } = this.#note;
+    const { target, release, launch, health, runsOneOffs = false, isBehindData = false } = this.#note;
+    const isDeployment = runsOneOffs || isBehindData;
     const [{ signal }, feed] = [this.#ended, this.#feed];
     const project = await prepareProject(compose, this.#note, this.#placement, signal);
     if (!project.ok) return project;
     const { hasFrontPageFailed: hasFailed } = await readLedger(this.#placement);
-    const page = new FrontPage({ probe, clock: compose.clock }, health, { hasFailed, isDeployment: runsOneOffs });
+    const page = new FrontPage({ probe, clock: compose.clock }, health, { hasFailed, isDeployment });
     const orders: StartOrders = {
       runsOneOffs,
+      isDeployment,
       // Only a deployment has an old version to go back to.
-      steadyOnCopy: runsOneOffs ? await steadyInTrial(compose, target, release) : [],
+      steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
       isServing: (address) => page.isServing(address),
       progress: ({ text }) => void (this.awaited = text),
     };

@@ -87,8 +87,13 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   return {
     capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
-    async start({ activation: { activation }, runsOneOffs = false }) {
-      await notes.change(activation, ['minted'], { phase: 'gated', runsOneOffs, bootId: compose.clock.bootId });
+    async start({ activation: { activation }, runsOneOffs = false, isBehindData = false }) {
+      await notes.change(activation, ['minted'], {
+        phase: 'gated',
+        runsOneOffs,
+        isBehindData,
+        bootId: compose.clock.bootId,
+      });
       const note = notes.of(activation);
       if (note !== null && isAlive(note)) return ok(handleOf(note));
       return refused(refusal('activation-spent', `Activation ${activation} has ended.`));

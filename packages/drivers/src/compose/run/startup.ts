@@ -25,11 +25,15 @@ const LINES = { kept: 40, quoted: 8, quotedCharacters: 700 } as const;
 /** From the worst to the best. */
 const STANDINGS: readonly ServiceProgress[] = ['failed', 'unstarted', 'started', 'healthy', 'completed'];
 
+const skippedWarning = (names: readonly string[]): string =>
+  `Idunn did not run ${names.join(', ')}, because a later commit has migrated the data. ` +
+  'One-off containers run again, with the current settings, when you deploy a new commit.';
+
 export interface StartedProject extends StartReport {
   readonly services: readonly ServiceOutline[];
   readonly containers: readonly ProjectContainer[];
   readonly website: ContainerAddress | null;
-  /** One for each container that has failed, although the start went on. */
+  /** About the containers that have failed or were left out, although the start went on. */
   readonly warnings: readonly string[];
 }
 
@@ -104,7 +108,7 @@ export class Startup {
     const { project, orders, signal } = this.#given;
     const started = await composeUp(this.#context, project, names, signal);
     if (started.ok) for (const name of names) this.#launched.add(name);
-    const isRestart = !orders.runsOneOffs && !project.placement.isCopy;
+    const isRestart = !orders.isDeployment && !project.placement.isCopy;
     if (started.ok || started.refusal.code !== 'compose-container-failed' || !isRestart || signal.aborted)
       return started;
     const [name = '', ...others] = names;
@@ -138,7 +142,7 @@ export class Startup {
     const { orders, project, ledger } = this.#given;
     const { container } = this.#findings.get(service.name) ?? {};
     if (service.isWebsite && (container?.isRunning !== true || this.#loopbackSinceMs !== null)) return true;
-    if (orders.tolerated?.includes(service.name) || !(orders.runsOneOffs || project.placement.isCopy)) return false;
+    if (orders.tolerated?.includes(service.name) || !(orders.isDeployment || project.placement.isCopy)) return false;
     if (service.isOneOff && container?.isRunning === false) return true;
     return this.#waitingFor(service).length > 0 || ledger.failing?.includes(service.name) === false;
   }
@@ -260,7 +264,7 @@ export class Startup {
   }
 
   async #conclude(containers: readonly ProjectContainer[]): Promise<StartedProject> {
-    const { project, feed } = this.#given;
+    const { project, feed, orders } = this.#given;
     const { placement, target, redact } = project;
     const failing = this.#services.filter(({ name }) => ['failed', 'started'].includes(this.#standingOf(name)));
     const completed = this.#services.filter(({ name, isOneOff, policy }) => {
@@ -272,6 +276,7 @@ export class Startup {
     const warnings = [...this.#findings].flatMap(([name, { standing, text }]) =>
       standing === 'failed' ? redact(`The container ${name} ${text}. The project runs without it.`) : [],
     );
+    if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
     if (!placement.isCopy) {
       for (const warning of warnings) this.#context.warn(warning, target);
       // What runs now is no one-off, even if it once ended by itself.

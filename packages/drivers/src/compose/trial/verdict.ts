@@ -45,7 +45,7 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
   return isOwnExit && (kind === 'late' || (kind === 'ended' && service !== failure.service)) ? 'refuse' : 'untried';
 }
 
-const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
+export const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
   NO_NETWORK.some((words) => words.test(lastLines.join('\n')));
 
 const ALLOW_NETWORK = 'set network = true under [rehearsal] in the binding; the copy then reaches real systems';
