@@ -191,6 +191,8 @@ export interface ApiParts {
   /** `follow` notes that a client follows a transaction, until the returned function is called. */
   readonly watching?: {
     statusOf(target: string): DeploymentWatch | undefined;
+    /** Rises whenever a watch reports the cause of an incident. */
+    verdictCount?(): number;
     follow(transaction: string): () => void;
   };
   readonly sleep: SleepParts;

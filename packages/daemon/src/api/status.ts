@@ -60,6 +60,13 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
 
 /** Every target, or those of `only` that exist, by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
+  const verdicts = parts.watching?.verdictCount?.();
+  const targets = await readOnce(parts, only);
+  // A watch that gave its verdict during the read would be shown without its incident.
+  return verdicts === parts.watching?.verdictCount?.() ? targets : readOnce(parts, only);
+}
+
+async function readOnce(parts: ApiParts, only: readonly string[] | undefined): Promise<ReadTarget[]> {
   const adoptions = parts.adoptions?.look();
   const [attended, views] = await Promise.all([parts.attended(only), viewsOf(parts, only)]);
   const runsAs = await parts.runsAs(views);

@@ -37,6 +37,7 @@ export function composeWatching(
     const watch = watches.of(target);
     return watch && read(watch);
   }
+  let verdictCount = 0;
   const shared = {
     store,
     ...machine,
@@ -44,6 +45,7 @@ export function composeWatching(
     changed(target: string): void {
       const [found, failure] = [about(target, causeOf), failures.detailOf(target)];
       const causes = new Map<IncidentCode, string>(found ? [found] : []);
+      if (found) verdictCount += 1;
       if (failure !== null) causes.set('deployment-failed', failure);
       api().engine.reportCauses(target, 'deployments', causes);
     },
@@ -63,7 +65,11 @@ export function composeWatching(
   });
   const stopped = new AbortController();
   return {
-    parts: { statusOf: (target) => about(target, statusOf), follow: (id) => failures.follow(id) },
+    parts: {
+      statusOf: (target) => about(target, statusOf),
+      verdictCount: () => verdictCount,
+      follow: (id) => failures.follow(id),
+    },
     isActing: (target) => watches.isActing(target),
     port: {
       lastGoodRelease: (target) => watches.lastGoodRelease(target),

@@ -25,11 +25,6 @@ export async function realServer(scope: Scope, sequence: Sequence): Promise<Serv
     return response.ok ? (JSON.parse(body) as Omit<AppState, 'works'>) : null;
   }
 
-  async function readStatus() {
-    const { targets } = valueOf(await client.status(project.name));
-    return targets.find(({ target }) => target === project.name) ?? assert.fail();
-  }
-
   return {
     service: project.name,
     ledger,
@@ -41,9 +36,8 @@ export async function realServer(scope: Scope, sequence: Sequence): Promise<Serv
     },
     backups: async () => valueOf(await client.backups(project.name)).backups,
     async status() {
-      // A status is not of one instant, so the incidents are read after the watch's verdict.
-      const { watch } = await readStatus();
-      const { transaction, incidents } = await readStatus();
+      const { targets } = valueOf(await client.status(project.name));
+      const { transaction, watch, incidents } = targets.find(({ target }) => target === project.name) ?? assert.fail();
       // The status shows a cause a second before it becomes an incident.
       const recorded = valueOf(await client.incidents({ subject: project.name })).incidents.map(({ code }) => code);
       return {
