@@ -1,17 +1,15 @@
-import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
-import { machineIds, rootOf } from '../../runtime/containers/root.ts';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
 import { builderOptions, startAnchor } from './anchor.ts';
 import { engineBuild } from './engine-build.ts';
 import { GRANT_NETWORK, type PreparedBuild, prepareBuild, secretFile } from './prepare.ts';
-import { openUp, pruneLayers, saveImage } from './seal-image.ts';
+import { pruneLayers, sealImage } from './seal-image.ts';
 import { openSecretSession } from './secret-session.ts';
 
 export interface BuildSurroundings {
@@ -124,21 +122,7 @@ async function build(
   const query = { ...options, ...mounted, buildargs: JSON.stringify(args) };
   const built = await engineBuild(engine.socket, context(), query, signal, write);
   if (!built.ok) return built;
-  write('saving the image\n');
-  const name = `idunn-${request.requestId}-files`;
-  const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
-  const security = hasOwnUsers && (await engine.knownSecurity());
-  if (security?.ok === false) return security;
-  const root = mayBeRoot ? 'unmapped' : 'mapped';
-  const asked = { target: name, root, user: request.serviceUser, startsAsRoot: true } as const;
-  // With its own users, an image needs no layer that opens its files to the service's.
-  const isAsMade = security !== undefined && rootOf(asked, security.value, machineIds()).ok;
-  const last = isAsMade ? built : await openUp(engine, built.value.id, { name, labels, directory: paths.root, signal });
-  if (!last.ok) return last;
-  const saved = await saveImage(engine, last.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
-  // Layers that cannot be pruned now are pruned after the next build.
-  if (saved.ok) await pruneLayers(engine, owner, [built.value, last.value]);
-  return saved;
+  return sealImage(engine, built.value, { request, tree, paths, signal, labels, owner, write });
 }
 
 function noteOf(failure: string, { network, limits }: DockerfileGrant, barred: string | null): string {

@@ -4,9 +4,12 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
+import type { DockerfileGrant } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
 import { confined } from '../../runtime/containers/confined.ts';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { machineIds, rootOf } from '../../runtime/containers/root.ts';
+import type { StepContext } from '../runner/confinement.ts';
 import { addDockerfile } from './context.ts';
 import { type Built, engineBuild } from './engine-build.ts';
 import { BUILD_LABEL } from './layers.ts';
@@ -15,6 +18,38 @@ import { addOpened, homeOf } from './open-up.ts';
 const LAYER = 'permissions.tar';
 /** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
 const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
+
+interface SealingContext extends Pick<StepContext<DockerfileGrant>, 'request' | 'tree' | 'paths' | 'signal'> {
+  /** The labels by which the next daemon finds the build's containers. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** The value of `BUILD_LABEL` on the target's layers. */
+  readonly owner: string;
+  readonly write: (text: string) => void;
+}
+
+/** Makes the step's output from the image that the engine has built. */
+export async function sealImage(
+  engine: ContainerEngine,
+  built: Built,
+  site: SealingContext,
+): Promise<Outcome<unknown>> {
+  const { request, tree, paths, signal, labels, owner, write } = site;
+  write('saving the image\n');
+  const name = `idunn-${request.requestId}-files`;
+  const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
+  const security = hasOwnUsers && (await engine.knownSecurity());
+  if (security?.ok === false) return security;
+  const root = mayBeRoot ? 'unmapped' : 'mapped';
+  const asked = { target: name, root, user: request.serviceUser, startsAsRoot: true } as const;
+  // With its own users, an image needs no layer that opens its files to the service's.
+  const isAsMade = security !== undefined && rootOf(asked, security.value, machineIds()).ok;
+  const last = isAsMade ? ok(built) : await openUp(engine, built.id, { name, labels, directory: paths.root, signal });
+  if (!last.ok) return last;
+  const saved = await saveImage(engine, last.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
+  // Layers that cannot be pruned now are pruned after the next build.
+  if (saved.ok) await pruneLayers(engine, owner, [built, last.value]);
+  return saved;
+}
 
 interface OpeningContext {
   /** The name of the container used to export the image's files. It is never started. */
@@ -26,7 +61,7 @@ interface OpeningContext {
 }
 
 /** The image with one more layer, which lets the binding's user do what the image's own user could. */
-export async function openUp(engine: ContainerEngine, id: string, site: OpeningContext): Promise<Outcome<Built>> {
+async function openUp(engine: ContainerEngine, id: string, site: OpeningContext): Promise<Outcome<Built>> {
   const { name, labels, directory, signal } = site;
   const image = await engine.ensureImage(id, signal);
   if (!image.ok) return image;
@@ -68,7 +103,7 @@ export async function openUp(engine: ContainerEngine, id: string, site: OpeningC
 }
 
 /** Writes the image as an archive. Deletes the file first, because the repository may have a symlink at that path. */
-export async function saveImage(
+async function saveImage(
   engine: ContainerEngine,
   id: string,
   file: string,
