@@ -89,7 +89,7 @@ export interface FleetPorts {
   readonly sleep?: SleepPort | undefined;
   /** If omitted, only the newest releases are retained. */
   readonly watch?: WatchPort | undefined;
-  /** One more warning for the deployment of a plan, or `null`. `retained` is the release of a rollback. */
+  /** A warning for the case that a plan goes live, or `null`. `retained` is the release of a rollback. */
   readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;

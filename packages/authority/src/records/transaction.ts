@@ -119,9 +119,11 @@ export type DeployState = z.infer<typeof deployStateSchema>;
 export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { phase: P }>;
 
 export const WARNING_LIMIT = 8;
-/** Warnings for the operator. None of them fails the transaction. */
 /** Begins a warning that the first deployment has given already, so that only a failure repeats it. */
 export const POSSIBLE_CAUSE = 'A possible cause: ';
+/** Begins a warning that is untrue after a failure. The result of a success has it without these words. */
+export const IF_LIVE = 'If this goes live: ';
+/** Warnings for the operator. None of them fails the transaction. */
 export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();
 
 export const resultSchema = z.strictObject({

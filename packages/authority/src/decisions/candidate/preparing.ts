@@ -13,7 +13,7 @@ import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { fencedMigration } from '../../records/migration.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import { type Admitted, lastServed, servedSite } from '../../records/target.ts';
-import { POSSIBLE_CAUSE, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
+import { IF_LIVE, POSSIBLE_CAUSE, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
 import { judgeClaim } from '../checks/claim.ts';
 import { passContracts } from '../checks/contracts.ts';
@@ -96,9 +96,11 @@ export function* checkedPlan(
   if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', untilMs, failFast: true };
-  const { otherSecrets, ...planned } = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  const answer = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  const { otherSecrets, warningIfLive, ...planned } = answer;
   const { plan, warnings } = planned;
   if (warnings !== undefined) yield* recordWarning(tx, { warning: warnings.join('\n').slice(0, 16_000) });
+  if (warningIfLive !== undefined) yield* recordWarning(tx, { warning: (IF_LIVE + warningIfLive).slice(0, 16_000) });
   yield* failOn(whyNotThere(e, plan));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {

@@ -5,7 +5,7 @@ import { evidence, OLD, transaction } from '../../testing/samples.ts';
 import { giveUp } from '../recovery/failing.ts';
 import { withVersion } from '../testing/data-version.ts';
 import { withDatabase } from '../testing/migration.ts';
-import { adviceOn, suggestMigration } from './advice.ts';
+import { adviceIfBehind, adviceOn, suggestMigration } from './advice.ts';
 
 const { subject } = OLD;
 const migrating = withDatabase(OLD.plan);
@@ -16,6 +16,13 @@ test('only a build whose deployment migrates is advised to deploy again', () => 
   assert.equal(adviceOn(version, OLD.plan), null);
   const ofPackage = { ...migrating, package: { digest: 'sha256:b' } } as unknown as typeof migrating;
   assert.match(adviceOn(version, ofPackage)?.remedy ?? '', /--ref sha256:b .* idunn rollback app --to a$/);
+});
+
+test('data from after a rollback names a command that its source accepts', () => {
+  const version = { revision: 'a', migratedBy: ['b', 'a'], lacks: [] };
+  const remedy = (isPackage: boolean) => adviceIfBehind({ target: 'app', isPackage }, version, 'a')?.remedy ?? '';
+  assert.match(remedy(false), /idunn up app --ref b$/);
+  assert.match(remedy(true), /idunn rollback app --to b$/);
 });
 
 test('a rollback that fails for lack of its migrations is advised to deploy', () => {

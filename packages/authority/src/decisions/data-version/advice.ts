@@ -8,6 +8,11 @@ import { currentVersion, isBehindData, migratesInDeployment, needsDeployment } f
 
 export type DataAdvice = Pick<Refusal, 'reason' | 'remedy'>;
 
+interface AdvisedService {
+  readonly target: string;
+  readonly isPackage: boolean;
+}
+
 /**
  * What to do if the live build may not fit the data; `null` if nothing suggests that. Each command names its commit,
  * because the head of the branch may be the one that the operator has fled from.
@@ -22,8 +27,7 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
     return { reason: `It is unknown whether the restored data has the migrations of ${liveCommit}.`, remedy: migrate };
   }
   const belongs = `The restored data belongs to commit ${revision.slice(0, 12)}`;
-  // A registry finds a package by its tag or digest, and not by its commit.
-  const ownCode = live.package ? `idunn rollback ${target} --to ${revision}` : `idunn up ${target} --ref ${revision}`;
+  const ownCode = commandToDeploy({ target, isPackage: live.package !== undefined }, revision);
   if (!lacks.includes(source.commit)) {
     return { reason: `${belongs}, not to ${liveCommit}.`, remedy: `To deploy its own commit, run: ${ownCode}` };
   }
@@ -34,13 +38,13 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
 }
 
 /** A backup names the commit that served, but not whether that commit worked on a later one's migrations. */
-export function adviceIfBehind(target: string, version: DataVersion, commit: string): DataAdvice | null {
+export function adviceIfBehind(service: AdvisedService, version: DataVersion, commit: string): DataAdvice | null {
   const [later] = version.migratedBy;
   if (later === undefined || !isBehindData(version, commit)) return null;
   const name = `commit ${commit.slice(0, 12)}`;
   return {
     reason: `This backup is from after a rollback to ${name}, and keeps any migration of commit ${later.slice(0, 12)}.`,
-    remedy: `If ${name} fails on it, restore an earlier backup, or run: idunn up ${target} --ref ${later}`,
+    remedy: `If ${name} fails on it, restore an earlier backup, or run: ${commandToDeploy(service, later)}`,
   };
 }
 
@@ -58,5 +62,9 @@ export function suggestMigration(tx: TransactionRecord, e: DeployEvidence, decis
   const remedy = `That commit has not migrated the restored data. ${howToMigrate(plan)}`;
   return { ...decision, state: { ...state, why: { ...why, remedy } } };
 }
+
+/** A registry finds a package by its tag or digest, and not by its commit. */
+const commandToDeploy = ({ target, isPackage }: AdvisedService, commit: string): string =>
+  isPackage ? `idunn rollback ${target} --to ${commit}` : `idunn up ${target} --ref ${commit}`;
 
 const howToMigrate = (plan: Plan): string => `To migrate it, run: idunn up ${plan.target} --ref ${pinnedRef(plan)}`;

@@ -45,7 +45,10 @@ function adviceAfter(
   const live = onDuty({ ...e.target, ...decision.target });
   const advice = live && adviceOn(version, planOf(e, live.plan));
   const starting = decision.followedBy?.ref ?? live?.revision;
-  return advice ?? (isRestore && starting !== undefined ? adviceIfBehind(tx.target, version, starting) : null);
+  if (advice !== null || !isRestore || starting === undefined) return advice;
+  const served = lastServed(e.target);
+  const isPackage = served !== null && e.plans[served.plan]?.package !== undefined;
+  return adviceIfBehind({ target: tx.target, isPackage }, version, starting);
 }
 
 const isRestored = ({ request }: TransactionRecord, { result }: Persist): boolean =>

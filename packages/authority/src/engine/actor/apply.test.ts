@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { persist } from '../../decisions/steps/decision.ts';
+import { type Refusal, refusal } from '@idunn/kernel';
+import { conclude, persist, resultAbout } from '../../decisions/steps/decision.ts';
+import { IF_LIVE } from '../../records/transaction.ts';
 import { laterBy, NOW, TARGET, transaction } from '../../testing/samples.ts';
 import { applyPersist } from './apply.ts';
 
@@ -52,4 +54,12 @@ test('F29: over a reboot a span is unknown and counts for nothing', () => {
 test('F10: an admitted transaction leaves the queue and drains beside the next', () => {
   const { target } = applyPersist(planned, TARGET, persist(planned.state, { leaves: 'detach' }), NOW);
   assert.deepEqual([target.queue, target.draining], [[], ['tx-1']]);
+});
+
+test('a warning about what goes live is left out of a failure’s result', () => {
+  const warned = { ...planned, warnings: ['Always.', `${IF_LIVE}A variable is still saved.`] };
+  const warningsOf = (outcome: 'unchanged' | 'aborted', why: Refusal | null) =>
+    applyPersist(warned, TARGET, conclude(warned.state, outcome, resultAbout(null, why)), NOW).tx.result?.warnings;
+  assert.deepEqual(warningsOf('unchanged', null), ['Always.', 'A variable is still saved.']);
+  assert.deepEqual(warningsOf('aborted', refusal('contract-breaking', 'It failed on a copy.')), ['Always.']);
 });

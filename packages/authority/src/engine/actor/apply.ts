@@ -13,6 +13,7 @@ import {
 } from '../../records/target.ts';
 import {
   FREEZE_LOG_LIMIT,
+  IF_LIVE,
   isInStages,
   isShared,
   PHASE_LOG_LIMIT,
@@ -187,7 +188,9 @@ function concluded(
   foreignMs: number,
 ): ResultRecord {
   const durationMs = spanMs(tx.intakeAt, now);
-  const warnings = (tx.warnings ?? []).filter((one) => result.refusal !== null || !one.startsWith(POSSIBLE_CAUSE));
+  const warnings = (tx.warnings ?? [])
+    .filter((one) => !one.startsWith(result.refusal === null ? POSSIBLE_CAUSE : IF_LIVE))
+    .map((one) => (one.startsWith(IF_LIVE) ? one.slice(IF_LIVE.length) : one));
   return {
     outcome: result.outcome,
     incarnation: result.incarnation,

@@ -52,7 +52,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
       const { launch, state } = planned.value.plan;
       const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release);
-      const value = { ...planned.value, ...(warning && { warnings: [...(planned.value.warnings ?? []), warning] }) };
+      const value = { ...planned.value, ...(warning && { warningIfLive: warning }) };
       if (effect.running === undefined) return ok(value);
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
       const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);

@@ -19,7 +19,7 @@ import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './select
 import { changedServices } from './services.ts';
 import { websiteOf } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
-import { isKnown, lacksNetwork, nextStep, refusalOf, type StartFailure, wayToTry } from './verdict.ts';
+import { endedByItself, isKnown, nextStep, refusalOf, type StartFailure, wayToTry } from './verdict.ts';
 import { isEmptyData, isLargerThan } from './written.ts';
 
 /** A project that did not get healthy on its last copy, in either version, gets only this long. */
@@ -147,8 +147,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     timeoutMs = rehearsal.timeoutMs;
     if (old !== null) progress({ step: 'trial', text: `${failure.because}; trying the live version on a copy` });
     // The live migration may refuse newer data. But only its run can show that both versions need the network.
-    const isOwnExit = failure.kind === 'ended' && !lacksNetwork(failure);
-    const runsOneOffs = start.runsOneOffs && !(change.isIncumbentBehind && isOwnExit);
+    const runsOneOffs = start.runsOneOffs && !(change.isIncumbentBehind && endedByItself(failure));
     const again = { ...start, timeoutMs, runsOneOffs, progress: undefined };
     const live = old && (await attempt(copy, { ...again, ...old }, signal, async () => null));
     if (live?.ok === false) return live;

@@ -36,7 +36,7 @@ export interface FailedRound {
 /** What follows a failed start of the new version. A map says what another round leaves out, which is always more. */
 export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedRound): 'refuse' | 'untried' | LeftOut {
   if (live === 'passed') return (failure.kind === 'room' && choicesOf(shape, leftOut)[1]) || 'refuse';
-  const isOwnExit = failure.kind === 'ended' && !lacksNetwork(failure);
+  const isOwnExit = endedByItself(failure);
   const { kind, service } = live === 'none' ? failure : live;
   if (live === 'none' && isOwnExit && !hasStandIns) return 'refuse';
   if (kind === 'room') return choicesOf(shape, leftOut)[1] ?? 'untried';
@@ -45,7 +45,10 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
   return isOwnExit && (kind === 'late' || (kind === 'ended' && service !== failure.service)) ? 'refuse' : 'untried';
 }
 
-export const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
+/** Whether a container exited, and not for lack of the network. */
+export const endedByItself = (failure: StartFailure): boolean => failure.kind === 'ended' && !lacksNetwork(failure);
+
+const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
   NO_NETWORK.some((words) => words.test(lastLines.join('\n')));
 
 const ALLOW_NETWORK = 'set network = true under [rehearsal] in the binding; the copy then reaches real systems';
