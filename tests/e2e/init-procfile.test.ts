@@ -47,4 +47,9 @@ test('a Procfile with shell syntax starts a file below a linked directory, with 
   assert.match(key, /^[0-9a-f]{64}$/);
   assert.deepEqual(await deployed(), { key, mode: 'on', args: ['no name'] });
   assert.equal((await fleet.idunn('verify', 'shop')).code, 0);
+
+  await writeFile(join(source, '.nvmrc'), '\uFEFFv14\r\n');
+  commitAll(source, 'Another Node');
+  const { out, err } = await fleet.idunn('up', 'shop');
+  assert.match((out + err).replaceAll(/\s+/g, ' '), /\.nvmrc asks for node 14, but the (?:binding names|recipe has)/);
 });

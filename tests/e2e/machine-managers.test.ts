@@ -24,7 +24,7 @@ test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER 
   };
   await makeRepositories(server.path('/opt/src'));
   await sh('idunn setup --yes; idunn init --port 8080');
-  await sh(`sed -i '/^routed = /d' deployment/idunn/recipe.toml
+  await sh(`sed -i '/^.service.$/a protocol = "http"\\nrouted = false' deployment/idunn/recipe.toml
     git add -A; git -c user.name=a -c user.email=a@b commit -qm recipe
     printf '[machines]\\nlisten = "127.0.0.1:7443"\\n' >> /etc/idunn/fleet.toml; idunn machine agent /opt/agent`);
   const written = await readFile(server.path(BINDING), 'utf8');
@@ -35,8 +35,7 @@ test('an agent runs a program under systemd and under Nomad', { skip: NO_SERVER 
       `node = "raven"\n${written}`
         .replace(/^\[workload\]/m, `$&\ndriver = "${driver}"`)
         // The agent has no power to back up.
-        .replace(/^backup_(?:schedule|keep) = .*\n/gm, '')
-        .replace(/^root = .*/m, 'root = "/srv/raven/data"')
+        .replace(/^root = .*/m, 'root = "/srv/raven/data"\nbackup_schedule = false')
         .replace(/^\[(?:route|endpoint)\].*\n(?:.+\n)*/gm, '')
         .concat('\n[endpoint]\nfrom_port = 7001\nto_port = 7002\n'),
     );

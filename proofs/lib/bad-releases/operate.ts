@@ -51,7 +51,7 @@ export async function goLive(server: Server, { name, shop }: Service, port: numb
   await idunn(fleet, 'init', '--repository', repository, '--target', name, '--port', `${port}`);
   commit(repository, 'Say how the shop is deployed');
   if (watchDuration !== null) {
-    const shorten = (text: string): string => text.replace('[watch]\n', `$&duration = "${watchDuration}"\n`);
+    const shorten = (text: string): string => `${text}[watch]\nduration = "${watchDuration}"\n`;
     await workspaceAt(fleet.directory).edit(`bindings/${name}.toml`, shorten);
   }
   await idunn(fleet, 'env', 'set', name, ...Object.entries(server.variables).map((pair) => pair.join('=')));

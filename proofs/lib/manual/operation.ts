@@ -120,7 +120,7 @@ export const shop: Chapter = [
     page: 'docs/guides/migrations.md',
     begins: 'idunn down',
     before: `cd /srv/src/shop; curl -fsS -d before http://127.0.0.1:8100; idunn backup shop --to /root/shop.tar.gz
-      sed -i 's,"shop/1","shop/2",' $recipe; printf '[[migration]]\\nfrom = ["shop/1"]\\n' >> $recipe; commit
+      printf '[state]\\nschema = "shop/2"\\n[[migration]]\\nfrom = ["shop/1"]\\n' >> $recipe; commit
       idunn up shop; curl -fsS -d after http://127.0.0.1:8100`,
     fill: { FILE: '/root/shop.tar.gz', COMMIT: '$(git -C /srv/src/shop rev-parse HEAD~)' },
     after: `has_note 8100 '["before"]'`,
@@ -164,7 +164,7 @@ export const several: Chapter = [
   {
     page: 'docs/guides/replicas.md',
     begins: 'idunn scale',
-    before: `under web endpoint 'from_port = 21_000'; under web endpoint 'to_port = 21_009'; idunn up web`,
+    before: `printf '[endpoint]\\nfrom_port = 21_000\\nto_port = 21_009\\n' >> $bindings/web.toml; idunn up web`,
     after: 'test "$(idunn status web | grep --count "admitted [1-5] .*active")" = 5',
   },
   {

@@ -10,6 +10,7 @@ import {
   freePort,
   type ProposedServer,
   quoted,
+  shortened,
 } from '@idunn/init';
 import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
 import { SERVERS } from '@idunn/kernel';
@@ -86,9 +87,11 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
       ? []
       : ((place.isAdopted === true ? undefined : fleet.users) ??
         (await chooseUsers(fleet.directory, proposal.target, takesTurns)));
-  const { recipePath, missing, ...proposed } = filesOf(proposal, facts, { users, ...fleet });
+  const { recipePath, missing, ...files } = filesOf(proposal, facts, { users, ...fleet });
   const bindingFile = bindingFileOf(fleet.directory, proposal.target);
   const own = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
+  const before = await textAt(bindingFile);
+  const proposed = { recipe: shortened(files.recipe, own), binding: shortened(files.binding, before) };
   const merged =
     print || place.again === undefined
       ? answered({ ...proposed, doubts: [] })
@@ -96,7 +99,7 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
   if (!merged.ok) return merged;
   const recipe =
     recipePath === null ? null : { path: join(directory, recipePath), text: merged.value.recipe, before: own };
-  const binding = { path: bindingFile, text: merged.value.binding, before: await textAt(bindingFile) };
+  const binding = { path: bindingFile, text: merged.value.binding, before };
   const hasState = hasFiles || 'postgres' in proposal || wiring?.servers?.some(({ kind }) => SERVERS[kind].store);
   const { doubts } = merged.value;
   return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });

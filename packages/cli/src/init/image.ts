@@ -1,6 +1,14 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { hasImage, imageBindingText, imageServiceOf, nameOfImage, registrySecretOf, withImage } from '@idunn/init';
+import {
+  hasImage,
+  imageBindingText,
+  imageServiceOf,
+  nameOfImage,
+  registrySecretOf,
+  shortened,
+  withImage,
+} from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
 import { makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
 import { refuse } from '../context.ts';
@@ -86,7 +94,8 @@ async function bindImage(
   const users = createsUsers && before === null ? await chooseUsers(fleet.directory, target, false) : [];
   const { prefix, stripPrefix = false } = options;
   const place = { stateRoot: fleet.stateRoot, port: fleet.port, domain, users, ...(prefix && { prefix, stripPrefix }) };
-  const text = before === null ? imageBindingText(service, place) : withImage(before, service, place, isRouted);
+  const text =
+    before === null ? shortened(imageBindingText(service, place)) : withImage(before, service, place, isRouted);
   const fleetFile = join(fleet.directory, 'fleet.toml');
   const fleetText =
     domain.length === 0 ? fleet.text : await withAuthority(environment, fleet, { ...options, asks: true });

@@ -51,7 +51,7 @@ const CASES: Readonly<Record<string, Case>> = {
       /target = "notes"/,
       /argv = \["node", "--test"\]/,
       /path = "src\/server\.js"/,
-      /kind = "http"\npath = "\/"/,
+      /\[health\]\npath = "\/"/,
       /kind = "sqlite"[^]*path = "notes\.db"/,
       /"LOG_LEVEL"/,
     ],
@@ -184,7 +184,7 @@ const CASES: Readonly<Record<string, Case>> = {
     words: ['--tcp', '--', 'python3', 'echo.py', '{port}'],
     kind: 'words',
     start: 'overlapping',
-    recipe: [/protocol = "tcp"\nrouted = true/, /\[health\]\nkind = "tcp"\n#.*\nfreshness_ms = 90_000\n\n/],
+    recipe: [/protocol = "tcp"\n/, /\[health\]\nkind = "tcp"\n\n/],
     binding: [/\[route\]\nprotocol = "tcp"\nlisten = /],
   },
 };

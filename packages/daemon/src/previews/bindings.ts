@@ -11,7 +11,7 @@ import {
   parseBinding,
   serverStoreOf,
 } from '@idunn/release';
-import { parse, stringify } from 'smol-toml';
+import { stringify } from 'smol-toml';
 import { followedVariables } from '../domains/host-variables.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { PreviewMember } from './record.ts';
@@ -90,14 +90,14 @@ function ownServer({ members }: PreviewOrder, { target, server, root, port }: Pr
 /** One of production's bindings, while it is copied. */
 interface Original {
   readonly binding: Binding;
-  /** The file's own values, without defaults. */
+  /** The file's own values, and those of the set of defaults that it names. */
   readonly written: Table;
   /** Collects the secrets that the copy names. */
   readonly secrets: Record<string, SecretSource>;
 }
 
 function copyOf(order: PreviewOrder, member: PreviewMember, { binding, document }: BindingDocument) {
-  const [app, written] = [order.app.binding, parse(document.text)];
+  const [app, written] = [order.app.binding, document.value];
   const [original, isOwn] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
   const { source, registry, runner } = buildTables(original, order.settings);
   const { tables, random, missing } = processTables(original, order, member);

@@ -1,6 +1,7 @@
 // Decides what `idunn add` writes.
 
 import { majorOfServer, type NamedServer, otherMajor, parseServer, SERVERS, versionOfServer } from '@idunn/kernel';
+import { withDefaults } from '@idunn/kernel/defaults';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
 import { withRecipe } from '../write/image.ts';
@@ -48,7 +49,8 @@ export interface ChosenServer {
   readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
 
-export const at = (text: string | undefined, ...path: readonly string[]): unknown => valueAt(parse(text ?? ''), path);
+export const at = (text: string | undefined, ...path: readonly string[]): unknown =>
+  valueAt(withDefaults(parse(text ?? '')).value, path);
 const entriesAt = (text: string, key: string): [string, unknown][] => Object.entries(Object(at(text, key)));
 export const isElsewhere = (binding: string): boolean =>
   (at(binding, 'node') ?? 'local') !== 'local' || at(binding, 'region') !== undefined;

@@ -7,6 +7,7 @@ import type { Proposal, Wishes } from '../model.ts';
 import { proposeAny } from '../propose.ts';
 import { mergedText } from '../write/merge.ts';
 import { recipeText } from '../write/recipe.ts';
+import { shortened } from '../write/shorten.ts';
 import { at } from './addition.ts';
 import { storesOf } from './sqlite.ts';
 
@@ -32,7 +33,10 @@ export function withReleaseCommand(recipe: string, facts: Facts): string {
   const { releaseCommand, steps, service } = after;
   const { migrations: _, ...rest } = before;
   const next = recipeText({ ...rest, releaseCommand, steps, service }, facts.prefix);
-  return mergedText(recipe, recipeText(before, facts.prefix), next, () => true) ?? recipe;
+  return (
+    mergedText(recipe, shortened(recipeText(before, facts.prefix), recipe), shortened(next, recipe), () => true) ??
+    recipe
+  );
 }
 
 /** Whether the recipe's service has the files and the language that the proposal's release command needs. */

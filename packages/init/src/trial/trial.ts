@@ -1,4 +1,5 @@
 import { isDeepStrictEqual as isSame } from 'node:util';
+import { withDefaults } from '@idunn/kernel/defaults';
 import type { TrialObservation, TryRequest } from '@idunn/schemas';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
@@ -128,7 +129,7 @@ const isAboutFiles = (code: string): boolean => !/^(?:daemon-|host-|try-|interru
 /** The daemon reports a recipe that is no TOML, with the line. */
 function readable(text: string): TriedRecipe {
   try {
-    return parse(text) as unknown as TriedRecipe;
+    return withDefaults(parse(text)).value as unknown as TriedRecipe;
   } catch {
     return { target: '' };
   }

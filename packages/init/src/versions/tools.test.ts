@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { satisfies } from '@idunn/kernel/versions';
 import type { Facts } from '../facts.ts';
 import { readSources } from '../read-sources.ts';
 import { doubtsOf, type Files, proposedFor } from '../testing/proposed.ts';
 import { bindingText } from '../write/binding.ts';
 import { recipeText } from '../write/recipe.ts';
-import { satisfies } from './range.ts';
 import { withTools } from './tools.ts';
 
 const NAMES = ['python3', 'node', 'npm', 'go', 'java', 'javac', 'ruby', 'bundle', 'sh', 'find'];

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { compareToolVersions, SERVERS, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { satisfies, singleVersion } from '@idunn/kernel/versions';
 import { type Facts, textOf } from '../facts.ts';
 import { type AnyProposal, declaredFact } from '../model.ts';
 import { packageManager } from '../stacks/node/managers.ts';
 import { namedVersions } from './named.ts';
-import { satisfies, singleVersion } from './range.ts';
 
 /** The release lines to choose from where the repository leaves a choice, the most widely supported first. */
 const LINES: Readonly<Partial<Record<ToolName, string>>> = {

@@ -13,9 +13,9 @@ import {
 const COLLECTIONS = /^(?:required_environment|secrets|scratch|programs|allowed_programs|environment)$/;
 /** What contradicts a proposal that lacks it: another program, health check, builder or database. */
 const OF_ONE_PROPOSAL = [
-  /^service (?:artifact|image|entrypoint|port|path|cwd|interpreter|interpreter_args|module|args)\b/,
+  /^service (?:artifact|image|entrypoint|port|path|cwd|interpreter|interpreter_args|module|args|protocol|routed)\b/,
   /^(?:service\.(?:becomes|image)|static_release|artifact#\S+) /,
-  /^(?:health (?:path|argv|status|host)|workload driver|state (?:postgres|overlap)) /,
+  /^(?:health (?:kind|path|argv|status|host)|workload driver|state (?:postgres|overlap)) /,
   /\bstate-(?:url|host|port|user|password|database|sslmode):/,
 ];
 

@@ -25,7 +25,8 @@ export const machinesErrors = entries({
   'route-on-machine': userFinal({
     reason: 'A service has a route, and its machine runs Windows, where the agent has no router.',
     remedy:
-      'Take [route] out of the binding and routed out of the recipe. Name where the program listens in [endpoint].',
+      'Take [route] out of the binding. In the recipe, write routed = false and the protocol under [service]. ' +
+      'Name where the program listens in [endpoint].',
   }),
   'not-on-machine': userFinal({
     reason: 'The command works only for services on the daemon’s own machine.',

@@ -97,6 +97,7 @@ export const host: CallRows<HostPort> = {
       platform: z.literal('windows').exactOptional(),
       interpreters: facts(digest),
       programs: facts(z.enum(['executable', 'not-executable'])),
+      versions: byName(text).exactOptional(),
       secrets: facts(z.enum(['private', 'readable-by-others', 'not-a-file', 'link'])),
       directories: facts(texts),
       mounts: facts(texts),

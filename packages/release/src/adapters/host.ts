@@ -20,6 +20,7 @@ import { foldedName } from '../source/tree-path.ts';
 import { accountOf, groupOf, uidOf } from './accounts.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, isErrno } from './files.ts';
+import { LanguageVersions } from './language-versions.ts';
 
 export interface HostFactsOptions {
   readonly digests: DigestMemo;
@@ -46,6 +47,7 @@ export function createHost({
   sandbox,
   carried,
 }: HostFactsOptions): HostPort {
+  const versions = new LanguageVersions();
   return {
     async look(questions: HostQuestions): Promise<HostFacts> {
       const trust = new PathTrust(uid);
@@ -54,6 +56,7 @@ export function createHost({
         ...(ON_WINDOWS ? { platform: 'windows' } : {}),
         interpreters: await each(questions.interpreters, (path) => interpreter(path, digests)),
         programs: await each(questions.programs, program),
+        versions: await versions.of([...questions.interpreters, ...questions.programs]),
         secrets: await each(questions.secrets, (path) => secret(path, uid)),
         directories: await each(questions.directories, async (path) => seen(await lineage(path))),
         mounts: await each(questions.mounts, async (path) => seen(await existing(await realpath(path)))),

@@ -1,5 +1,5 @@
 import { type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
-import { type Document, isFault, parseDocument } from '../configuration/document.ts';
+import { type Document, isFault, parseWithDefaults } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { checkCompose, withProjectDefaults } from '../project/binding.ts';
@@ -19,7 +19,7 @@ export interface BindingDocument {
 
 /** Parses a binding. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseBinding(source: string | Uint8Array, file: string): Outcome<BindingDocument> {
-  const document = parseDocument(source, file);
+  const document = parseWithDefaults(source, file);
   if (isFault(document)) return refusedFaults([document]);
   const { sections, faults } = parseSections(bindingShape, document);
   const all = [

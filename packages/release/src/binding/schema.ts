@@ -1,4 +1,5 @@
 import { TOOL_NAMES } from '@idunn/kernel';
+import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';
 import {
   absolutePath,
@@ -227,6 +228,7 @@ const region = z.strictObject({
 export const bindingShape = {
   schema: z.literal('idunn.binding/v1'),
   target,
+  defaults: z.literal(DEFAULTS_NAME).optional(),
   node: id.default(OWN_NODE),
   replicas: positive(1_000).default(1),
   /** The name of a file in `policies/`, without its extension. */

@@ -1,4 +1,5 @@
 import { decodeText, lookalikeAt } from '@idunn/kernel';
+import { withDefaults } from '@idunn/kernel/defaults';
 import { parse, TomlError } from 'smol-toml';
 import { type ConfigFault, type ConfigLocation, unreadable, withoutCredentials } from './fault.ts';
 import { locate } from './locate.ts';
@@ -9,6 +10,8 @@ export interface Document {
   readonly file: string;
   readonly text: string;
   readonly value: Readonly<Record<string, unknown>>;
+  /** The fields of `value` that come from the set of defaults which the file names. */
+  readonly implied?: readonly Path[];
   /** The field's location. For a missing field, the location of the nearest enclosing table or value. */
   place(path: Path): ConfigLocation;
 }
@@ -57,6 +60,12 @@ export function parseDocument(source: string | Uint8Array, file: string): Docume
   }
 }
 
+/** Parses a recipe or a binding. Every check then sees the defaults that it names as if they were written. */
+export function parseWithDefaults(source: string | Uint8Array, file: string): Document | ConfigFault {
+  const document = parseDocument(source, file);
+  return isFault(document) ? document : { ...document, ...withDefaults(document.value) };
+}
+
 /** The parser limits the nesting of brackets, but not of dotted keys. */
 function isDeeper(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
@@ -73,6 +82,10 @@ export function faultAt(
   message: string,
   related?: ConfigLocation,
 ): ConfigFault {
-  const fault = { ...document.place(path), code, field: fieldName(path), message };
+  const field = fieldName(path);
+  // A remedy may say to take the field out, and the file has no such line.
+  const isImplied = document.implied?.some((one) => fieldName(one) === field) === true;
+  const origin = isImplied ? `; the line "defaults" sets ${field} (docs/reference/defaults.md)` : '';
+  const fault = { ...document.place(isImplied ? ['defaults'] : path), code, field, message: message + origin };
   return related === undefined ? fault : { ...fault, related };
 }

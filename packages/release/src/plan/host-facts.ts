@@ -60,6 +60,8 @@ export interface HostFacts {
   readonly platform?: 'windows';
   readonly interpreters: Readonly<Record<string, Evidence<Digest>>>;
   readonly programs: Readonly<Record<string, Evidence<'executable' | 'not-executable'>>>;
+  /** The versions of those interpreters and programs that are a known language. An older agent omits them. */
+  readonly versions?: Readonly<Record<string, string>>;
   readonly secrets: Readonly<Record<string, Evidence<'private' | 'readable-by-others' | 'not-a-file' | 'link'>>>;
   readonly directories: Readonly<Record<string, Evidence<Lineage>>>;
   readonly mounts: Readonly<Record<string, Evidence<Lineage>>>;

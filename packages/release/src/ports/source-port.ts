@@ -35,6 +35,8 @@ export interface ResolvedSource {
   readonly recipe: string;
   /** The time spent waiting for the network. 0 for a source on this machine. */
   readonly fetchMs: number;
+  /** The texts of the commit's files that name versions of tools, by path. */
+  readonly versionFiles?: Readonly<Record<string, string>>;
   readonly warnings?: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 import { type Digest, digestBytes, type Outcome, ok } from '@idunn/kernel';
-import { type Document, isFault, parseDocument } from '../configuration/document.ts';
+import { type Document, isFault, parseWithDefaults } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { parseSections, type Sections } from '../configuration/sections.ts';
 import { checkRecipe } from './checks.ts';
@@ -15,7 +15,7 @@ export interface RecipeDocument {
 
 /** Parses a recipe. A refusal lists all faults. `file` is the name that the faults show. */
 export function parseRecipe(source: string | Uint8Array, file: string): Outcome<RecipeDocument> {
-  const document = parseDocument(source, file);
+  const document = parseWithDefaults(source, file);
   if (isFault(document)) return refusedFaults([document]);
   const { sections: written, faults } = parseSections(recipeShape, document);
   const sections = withStateSchema(written);

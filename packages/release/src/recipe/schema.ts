@@ -1,4 +1,5 @@
 import { TOOL_NAMES } from '@idunn/kernel';
+import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';
 import {
   absolutePath,
@@ -276,6 +277,7 @@ const capacity = z.strictObject({
 export const recipeShape = {
   schema: z.literal('idunn.recipe/v1'),
   target,
+  defaults: z.literal(DEFAULTS_NAME).optional(),
   tools: z
     .partialRecord(
       z.enum(TOOL_NAMES),

@@ -25,6 +25,7 @@ import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId, targetOf } from '../source/stage-paths.ts';
 import { toolWarnings } from '../tools/grants.ts';
+import { versionWarnings } from '../tools/mismatches.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
 import { chooseProviders, declare, resolveWithoutGit } from './declare.ts';
@@ -139,6 +140,13 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       ...(read?.value.warnings ?? []),
       ...inputWarnings(bound.binding, chosen.value),
       ...toolWarnings(chosen.value.tools ?? []),
+      ...versionWarnings({
+        recipe: recipe.value.recipe,
+        binding: bound.binding,
+        installed: chosen.value.tools ?? [],
+        files: resolved.value.versionFiles ?? {},
+        versions: seen.versions ?? {},
+      }),
     ];
     return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
   }

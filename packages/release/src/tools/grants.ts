@@ -59,7 +59,10 @@ export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompil
   const variables = Object.fromEntries(tools.flatMap((tool) => Object.entries(stepVariables(tool, hasCompiler))));
   const withPath = (grant: RunnerGrant): RunnerGrant => {
     const PATH = `${first}:${grant.environment['PATH'] ?? SYSTEM_PATH}`;
-    const given = { ...grant, environment: { ...variables, ...grant.environment, PATH } };
+    // A binding from before `[tools]` names the headers of the machine's Node, which do not fit the installed one.
+    const { npm_config_nodedir: headers } = variables;
+    const environment = { ...variables, ...grant.environment, ...(headers && { npm_config_nodedir: headers }), PATH };
+    const given = { ...grant, environment };
     if (given.kind !== 'bubblewrap') return given;
     const mounts = tools.map(({ directory }) => ({ source: directory, destination: directory }));
     return { ...given, mounts: [...given.mounts, ...mounts] };

@@ -85,6 +85,10 @@ function choicesOf({ id, request, actor }: TransactionRecord): { readonly choice
   return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}), ...anew } };
 }
 
+export function* recordPlanWarnings(tx: TransactionRecord, warnings: Planned['warnings']): Steps {
+  if (warnings !== undefined) yield* recordWarning(tx, { warning: warnings.join('\n').slice(0, 16_000) });
+}
+
 /** Returns the requested plan once its deployment may begin. Ends the transaction if that plan is already serving. */
 export function* checkedPlan(
   tx: TransactionRecord,
@@ -99,8 +103,8 @@ export function* checkedPlan(
   const answer = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
   const { otherSecrets, warningIfLive, ...planned } = answer;
   const { plan, warnings } = planned;
-  if (warnings !== undefined) yield* recordWarning(tx, { warning: warnings.join('\n').slice(0, 16_000) });
-  if (warningIfLive !== undefined) yield* recordWarning(tx, { warning: (IF_LIVE + warningIfLive).slice(0, 16_000) });
+  yield* recordPlanWarnings(tx, warnings);
+  if (warningIfLive !== undefined) yield* recordPlanWarnings(tx, [IF_LIVE + warningIfLive]);
   yield* failOn(whyNotThere(e, plan));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {

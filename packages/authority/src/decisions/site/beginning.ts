@@ -1,9 +1,9 @@
-import { awaitsCarriedBuild, type StaticPlan, whyIncomplete } from '@idunn/release';
+import { awaitsCarriedBuild, type Planned, type StaticPlan, whyIncomplete } from '@idunn/release';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { isSamePlan, planRecord, unasked } from '../candidate/preparing.ts';
+import { isSamePlan, planRecord, recordPlanWarnings, unasked } from '../candidate/preparing.ts';
 import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { whyNotThere } from '../machine/moving.ts';
 import { isPast, outOfPlanningTime, plannedUntilMs } from '../steps/deadline.ts';
@@ -18,8 +18,9 @@ import { CHECK, checkOf, linked, siteOf, sitePlan } from './site-steps.ts';
 export function* beginSiteUp(
   tx: TransactionRecord,
   e: DeployEvidence,
-  { plan }: { readonly plan: StaticPlan },
+  { plan, warnings }: Pick<Planned<StaticPlan>, 'plan' | 'warnings'>,
 ): Fallible<Decision> {
+  yield* recordPlanWarnings(tx, warnings);
   if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
   yield* failOn(whyNotThere(e, plan));
   const served = servedSite(e.target);

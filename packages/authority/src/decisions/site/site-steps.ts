@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import { type AnyPlan, isStaticPlan, type SealedRelease, type StaticPlan } from '@idunn/release';
+import { type AnyPlan, isStaticPlan, type Planned, type SealedRelease, type StaticPlan } from '@idunn/release';
 import type { SiteDirectory } from '../../records/site.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { EffectAnswer, EffectOf } from '../steps/effects.ts';
@@ -12,11 +12,11 @@ export function sitePlan(e: DeployEvidence, digest: Digest): StaticPlan {
 }
 
 /** The plan that was just compiled, if it is that of a static release. */
-export function plannedSite(answers: Readonly<Record<string, EffectAnswer>>): { readonly plan: StaticPlan } | null {
+export function plannedSite(answers: Readonly<Record<string, EffectAnswer>>): Planned<StaticPlan> | null {
   const outcome = answers['plan']?.outcome;
   if (outcome?.ok !== true) return null;
-  const { plan } = outcome.value as { plan: AnyPlan };
-  return isStaticPlan(plan) ? { plan } : null;
+  const { plan, ...planned } = outcome.value as Planned<AnyPlan>;
+  return isStaticPlan(plan) ? { ...planned, plan } : null;
 }
 
 /** The directory that the link was seen to name; `null` in every other case. */

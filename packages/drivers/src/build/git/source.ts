@@ -40,6 +40,7 @@ import { type Reader, type Reading, readerFor } from './reader.ts';
 import { chooseRecipe } from './recipe.ts';
 import type { CommitSubjects } from './subjects.ts';
 import { resolveSubmodules } from './submodules.ts';
+import { readVersionFiles } from './version-files.ts';
 
 /** The directories of a tree stay in memory if it has so many files, for so many targets. */
 const KNOWN = { fromFiles: 2_000, targets: 4 } as const;
@@ -165,7 +166,12 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       Promise.all([
         found.commit !== null && found.tip !== null && isAncestor(repository, found.commit.id, found.tip),
         descent.proves(repository, minimumRevision, found),
-        listTree(repository, { id: tree, format: formatOf(tree), base: '' }, collidingNames, contents, known),
+        listTree(repository, { id: tree, format: formatOf(tree), base: '' }, collidingNames, contents, known).then(
+          async (listed) => ({
+            listed,
+            versionFiles: listed.ok ? await readVersionFiles(contents, listed.value, recipePath) : {},
+          }),
+        ),
       ]),
     );
     if (signal.aborted) return withdrawn(origin);
@@ -175,7 +181,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (commit === null) return missing;
     if (commit.tree === null || further === null) return malformed(commit.id);
     const format = formatOf(commit.id);
-    const [contained, descends, listed] = further;
+    const [contained, descends, { listed, versionFiles }] = further;
     if (!contained) return missing;
     if (!descends) {
       const reason = `The commit ${commit.id} of ${ref} does not descend from the minimum revision ${minimumRevision}.`;
@@ -217,7 +223,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       minimumRevision,
     };
     options.subjects?.keep(target, commit.id, subject ?? '');
-    return ok({ facts, recipe: content.toString('base64'), fetchMs });
+    return ok({ facts, recipe: content.toString('base64'), fetchMs, versionFiles });
   }
 
   /** The repositories that a plan froze, starting with the top-level one. */

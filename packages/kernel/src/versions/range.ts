@@ -1,4 +1,4 @@
-import { compareToolVersions } from '@idunn/kernel';
+import { compareToolVersions } from '../tools.ts';
 
 const COMPARISON = /(~>|~=|[<>=!]=?=?|[~^])?\s*v?(\d+(?:\.\d+)*)(?:\.[x*])*/g;
 

@@ -1,0 +1,60 @@
+import { isDeepStrictEqual } from 'node:util';
+import { GUESS_MARK } from '@idunn/kernel';
+import { DEFAULTS_NAME, type FilledFile, withDefaults } from '@idunn/kernel/defaults';
+import { parse } from 'smol-toml';
+import { RECIPE } from './recipe.ts';
+import { sectionsOf, type TomlSection, textOfSections, valueAt, withKey } from './sections.ts';
+
+const DOCS = 'docs/reference/defaults.md';
+const OF_RECIPE = `# The usual settings for steps, the release and the route: ${DOCS}.\n`;
+const OF_BINDING = `# Daily backups, a rollback if errors rise, a restart if it hangs, and more: ${DOCS}.\n`;
+
+/** What a file without the set means by leaving these out. */
+const AS_IF_LEFT_OUT: Readonly<Record<string, unknown>> = {
+  routed: false,
+  replay: 'warn',
+  roll_back: false,
+  require_undo: false,
+  failed_after_ms: false,
+};
+
+const meaningOf = (sections: readonly TomlSection[]): FilledFile => withDefaults(parse(textOfSections(sections)));
+
+/**
+ * A proposed recipe or binding with the same meaning, which names the set of defaults and leaves out what that implies.
+ * It stays long if it is to be merged with an `existing` file without that set: a line may be missing there on purpose.
+ */
+export function shortened(text: string, existing: string | null = null): string {
+  const file = parse(text);
+  const isServer = valueAt(file, ['source', 'server']) !== undefined;
+  if (text === '' || isServer || (existing && !namesDefaults(existing))) return text;
+  let sections = withKey(sectionsOf(text), '', 'defaults', DEFAULTS_NAME, 'source' in file ? OF_BINDING : OF_RECIPE);
+  // These two are defaults of every file.
+  if (valueAt(file, ['source', 'recipe']) === RECIPE) sections = withKey(sections, 'source', 'recipe', null, '');
+  if (valueAt(file, ['state', 'schema']) === `${String(file['target'])}/1`)
+    sections = withKey(sections, 'state', 'schema', null, '');
+  // Turn off what the proposal lacks, one at a time, because some defaults depend on earlier ones.
+  for (let [path] = meaningOf(sections).implied; path !== undefined; [path] = meaningOf(sections).implied) {
+    const key = String(path.at(-1));
+    if (!(key in AS_IF_LEFT_OUT)) return text;
+    sections = withKey(sections, path.slice(0, -1).join('.'), key, AS_IF_LEFT_OUT[key], '');
+  }
+  const meaning = meaningOf(sections).value;
+  const takeIfSame = (shorter: readonly TomlSection[]): void => {
+    if (isDeepStrictEqual(meaningOf(shorter).value, meaning)) sections = shorter;
+  };
+  for (const { name, lead, header, entries } of sections.filter((one) => one.name !== 'environment')) {
+    // The first `up` looks for the mark, to decide whether it tries the files.
+    if (header !== '' && !lead.includes(GUESS_MARK)) takeIfSame(sections.filter((one) => one.name !== name));
+    for (const { key } of header === '' ? [] : entries) takeIfSame(withKey(sections, name, key, null, ''));
+  }
+  return textOfSections(sections);
+}
+
+function namesDefaults(text: string): boolean {
+  try {
+    return 'defaults' in parse(text);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,91 @@
+// `init` copies a version into the recipe once. So each plan compares the repository's files with what will run.
+import { posix } from 'node:path';
+import { TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import { type AskedVersion, satisfies, singleVersion, versionsAsked } from '@idunn/kernel/versions';
+import type { Binding } from '../binding/schema.ts';
+import { OWN_NODE } from '../model/graph.ts';
+import type { PinnedTool } from '../model/plan.ts';
+import { hostProgramsOf } from '../plan/host-facts.ts';
+import { programsAsked, type Recipe } from '../recipe/schema.ts';
+
+export interface VersionFacts {
+  readonly recipe: Recipe;
+  readonly binding: Binding;
+  readonly installed: readonly Pick<PinnedTool, 'name' | 'asked' | 'version'>[];
+  /** The commit's version files, by path. */
+  readonly files: Readonly<Record<string, string>>;
+  /** The versions of the machine's own interpreters, by path. */
+  readonly versions: Readonly<Record<string, string>>;
+}
+
+/** These name the level of the class files, which a newer JDK also writes. */
+const JAVA_BUILD_FILES = ['pom.xml', 'build.gradle', 'build.gradle.kts'];
+
+/** A warning for each tool that runs in another version than the repository or the recipe asks for. */
+export const versionWarnings = (facts: VersionFacts): readonly string[] =>
+  TOOL_NAMES.flatMap((name) => {
+    const tool = facts.installed.find((one) => one.name === name);
+    return (tool === undefined ? ofMachine(facts, name) : ofInstalled(facts, tool)) ?? [];
+  });
+
+function ofInstalled(facts: VersionFacts, { name, asked, version }: VersionFacts['installed'][number]): string | null {
+  const wanted = askedByFiles(facts, name);
+  // If the recipe agrees, another warning names the nearest version that could be had.
+  if (wanted === undefined || satisfies(version, wanted.range) || singleVersion(wanted.range) === asked) return null;
+  return (
+    `${wanted.file} asks for ${name} ${wanted.range}, but the recipe has ${name} = "${asked}", so ${version} runs. ` +
+    `To follow ${wanted.file}, ${writeVersion(name, wanted)}.`
+  );
+}
+
+function ofMachine(facts: VersionFacts, name: ToolName): string | null {
+  const { recipe, binding, versions } = facts;
+  const path = programOf(facts, name);
+  const version = path && versions[path];
+  if (!version) return null;
+  const range = recipe.tools?.[name];
+  const wanted = askedByFiles(facts, name);
+  const unmet = [wanted, range === undefined ? undefined : { range, file: 'The recipe' }].find(
+    (one) => one !== undefined && !satisfies(version, one.range),
+  );
+  if (unmet === undefined) return null;
+  const steps = [
+    ...(range === unmet.range ? [] : [writeVersion(name, unmet)]),
+    `add "${name}" to tools in the binding`,
+  ];
+  const canInstall = binding.node === OWN_NODE && binding.region === undefined;
+  return (
+    `${unmet.file} asks for ${name} ${unmet.range}, but the binding names ${path}, which runs ${name} ${version}. ` +
+    `Name another program there.${canInstall ? ` Or let Idunn install it: ${steps.join(', and ')}.` : ''}`
+  );
+}
+
+function writeVersion(name: ToolName, { range }: AskedVersion): string {
+  const version = singleVersion(range);
+  return `write ${version ? `${name} = "${version}"` : `such a version of ${name}`} under [tools] of the recipe`;
+}
+
+/** The machine's program of that tool which the service runs, or else which its build runs. */
+function programOf({ recipe, binding, versions }: VersionFacts, name: ToolName): string | undefined {
+  const programs: readonly string[] = TOOL_PROGRAMS[name];
+  const interpreters = programsAsked(recipe)
+    .flatMap(({ interpreter, becomes }) => [interpreter ?? '', becomes?.interpreter ?? ''])
+    .filter((one) => programs.includes(one))
+    .map((one) => binding.interpreter[one]?.path);
+  const ofSteps = recipe.step.map(({ profile, argv: [program = ''] }) => {
+    const runner = binding.runner[profile];
+    return runner && programs.includes(program) ? hostProgramsOf(runner)[program] : undefined;
+  });
+  return [...interpreters, ...ofSteps].find((path) => path !== undefined && path in versions);
+}
+
+function askedByFiles({ recipe, binding, files }: VersionFacts, name: ToolName): AskedVersion | undefined {
+  const parts = binding.source.recipe.split('/');
+  const aboveRecipe = parts.map((_, at) => parts.slice(0, -at - 1).join('/') || '.');
+  const ofSteps = recipe.step.map(({ cwd }) => cwd).filter((cwd) => !aboveRecipe.includes(cwd));
+  const { pins, ranges } = versionsAsked(name, [...ofSteps, ...aboveRecipe], (file) => files[file] ?? '');
+  // Go itself fetches the toolchain that go.mod needs, or says that it cannot.
+  const [first] = name === 'go' ? pins : [...pins, ...ranges];
+  const isLevel = first !== undefined && JAVA_BUILD_FILES.includes(posix.basename(first.file));
+  return isLevel ? { ...first, range: `>=${first.range}` } : first;
+}
