@@ -47,7 +47,7 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
         ].join('\n'),
     programs.length === 0
       ? null
-      : `${comment('Programs that the steps start; the binding says where each is.')}\n` +
+      : `${comment('What the steps need from the binding.')}\n` +
         `[runner.build]\nprograms = ${listOf(programs)}` +
         (variables.length === 0 ? '' : `\nenvironment = ${listOf(variables)}`),
     steps.length === 0 && artifacts.length > 0
