@@ -9,7 +9,6 @@ import {
   checkDraft,
   type DirectoryOwner,
   type DraftAnswer,
-  dockerConfigOf,
   type Fleet,
   faultJson,
   faultsOf,
@@ -19,7 +18,7 @@ import {
 } from '@idunn/release';
 import { z } from 'zod';
 import { MACHINE } from './machine.ts';
-import { readImage } from './registry/images.ts';
+import { machineAccess, readImage } from './registry/images.ts';
 
 const draft = z.strictObject({ file: z.string(), text: z.string() });
 const request = z.looseObject({
@@ -39,8 +38,7 @@ async function check(): Promise<object> {
   const { fleet, ...asked } = request.parse(JSON.parse(await text(process.stdin)));
   const around = fleet.text === null ? await written(fleet.directory) : drafted(fleet.directory, fleet.text);
   if ('image' in asked) {
-    const settings = ('id' in around && around.registry) || {};
-    const access = { settings, dockerConfig: dockerConfigOf(account), signal: new AbortController().signal };
+    const access = { ...machineAccess('id' in around ? around : {}, account), signal: new AbortController().signal };
     return readImage(lookUp.parse(asked).image, access, systemTimers);
   }
   if (!('id' in around)) return around;

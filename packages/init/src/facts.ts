@@ -92,7 +92,12 @@ export interface Facts {
   /** This machine's network settings, from its environment variables. */
   readonly network: readonly (readonly [name: string, value: string])[];
   /** The machine's container engine. Omitted if the repository does not need one. */
-  readonly engine?: { readonly socket: string; readonly answers: boolean };
+  readonly engine?: {
+    readonly socket: string;
+    readonly answers: boolean;
+    /** Whether a container's root is an ordinary user of the machine. Missing if the engine did not say. */
+    readonly mapsIds?: boolean;
+  };
   /** Whether the exit of a whole process tree can be proven on this machine. */
   readonly controlGroups: boolean;
   /** The program will run as root, which a migration never does. */

@@ -338,7 +338,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     because: 'gives the daemon’s sockets their mode, and removes dead ones',
   },
   { path: `${drivers}/build/git/history.ts`, rule: 'write', because: 'gives a stage a .git' },
-  { path: `${drivers}/compose/images/stage.ts`, rule: 'write', because: 'makes a stage look like a clone' },
+  { path: `${drivers}/build/dockerfile/clone.ts`, rule: 'write', because: 'makes a stage look like a clone' },
   { path: `${drivers}/compose/images/step.ts`, rule: 'write', because: 'writes the list of a release’s images' },
   { path: `${drivers}/compose/images/store.ts`, rule: 'write', because: 'keeps the layers of built images' },
   { path: `${drivers}/build/git/checkout.ts`, rule: 'write', because: 'copies a tree into a stage' },

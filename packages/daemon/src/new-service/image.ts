@@ -11,9 +11,9 @@ import {
   uniqueUser,
 } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { dockerConfigOf, faultsOf, parseBinding } from '@idunn/release';
+import { faultsOf, parseBinding } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import { readImage } from '../registry/images.ts';
+import { machineAccess, readImage } from '../registry/images.ts';
 import { inForm } from './access.ts';
 import type { ReadSource } from './examine.ts';
 import { withVariables } from './variables.ts';
@@ -43,7 +43,7 @@ export async function draftImage(
       }),
     );
   }
-  const access = { settings: fleet.last.fleet.registry ?? {}, dockerConfig: dockerConfigOf(machine.account), signal };
+  const access = { ...machineAccess(fleet.last.fleet, machine.account), signal };
   const read = await readImage(
     image,
     { ...access, ...(login && { pair: `${login.user}:${login.token}` }) },

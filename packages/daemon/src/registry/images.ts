@@ -1,8 +1,11 @@
 import type { SecretSources } from '@idunn/drivers';
 import type { RegistryAccess } from '@idunn/drivers/registry';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { engineSocket } from '@idunn/kernel/dockerfile';
 import {
+  type DirectoryOwner,
   dockerConfigOf,
+  type Fleet,
   IMAGE_FORM,
   type ImageFacts,
   type ImagePort,
@@ -13,6 +16,18 @@ import {
 } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
+type ImageAccess = Omit<RegistryAccess, 'access'> & { readonly socket: string };
+
+/** How this machine reaches registries: by its settings, its logins, and the mirrors of its container engine. */
+export const machineAccess = (
+  { registry = {}, containers }: Pick<Fleet, 'registry' | 'containers'>,
+  account: DirectoryOwner,
+): Pick<ImageAccess, 'settings' | 'dockerConfig' | 'socket'> => ({
+  settings: registry,
+  dockerConfig: dockerConfigOf(account),
+  socket: engineSocket(containers?.socket, account.environment['XDG_RUNTIME_DIR']),
+});
+
 /** Looks up the images that bindings name as their source. */
 export const imagesOn = (context: DaemonContext, secrets: SecretSources, names: ImagePort['names']): ImagePort => ({
   names,
@@ -22,8 +37,7 @@ export const imagesOn = (context: DaemonContext, secrets: SecretSources, names: 
     const pair = typeof login === 'object' ? await readLogin(login, secrets) : null;
     if (pair?.ok === false) return pair;
     const { account, timers } = context.machine;
-    const settings = context.fleet.last.fleet.registry ?? {};
-    const access = { repository, signal, settings, dockerConfig: dockerConfigOf(account) };
+    const access = { ...machineAccess(context.fleet.last.fleet, account), repository, signal };
     return ok(await openImages({ ...access, ...(pair && { pair: pair.value }) }, timers));
   },
 });
@@ -36,8 +50,10 @@ const REMEDIES: Readonly<Record<string, string>> = {
     '--registry-user USER to idunn up --image, which then asks for a token.',
 };
 
-async function openImages(access: Omit<RegistryAccess, 'access'>, timers: Timers): Promise<ImageRepository> {
-  const registry = (await import('@idunn/drivers/registry')).openRegistry({ ...access, access: 'pull' }, timers);
+async function openImages({ socket, ...rest }: ImageAccess, timers: Timers): Promise<ImageRepository> {
+  const { openRegistry, throughMirrors } = await import('@idunn/drivers/registry');
+  const access = { ...rest, access: 'pull' } as const;
+  const registry = await throughMirrors(openRegistry(access, timers), access, socket);
   const reworded = <T>(got: Outcome<T>): Outcome<T> =>
     got.ok ? got : refused({ ...got.refusal, remedy: REMEDIES[got.refusal.code] ?? got.refusal.remedy });
   return {
@@ -49,7 +65,7 @@ async function openImages(access: Omit<RegistryAccess, 'access'>, timers: Timers
 /** What an image declares, for a binding that is yet to be written. */
 export async function readImage(
   image: string,
-  access: Omit<RegistryAccess, 'access' | 'repository'>,
+  access: Omit<ImageAccess, 'repository'>,
   timers: Timers,
 ): Promise<Outcome<ImageFacts>> {
   const name = parseImageName(image);

@@ -3,6 +3,7 @@ export type { ComposeContext, ProjectRelease } from './context.ts';
 export * from './data/index.ts';
 export { ProjectImages } from './images/project-images.ts';
 export { ensureImages } from './images/sealed.ts';
+export { sharedBuilder } from './images/single.ts';
 export { runProjectStep } from './images/step.ts';
 export { projectDirectory } from './names.ts';
 export { Compose } from './program.ts';

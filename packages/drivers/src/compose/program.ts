@@ -51,7 +51,7 @@ export class Compose {
   async find(): Promise<Outcome<string>> {
     if (this.#found !== null && (await isExecutable(this.#found))) return ok(this.#found);
     const tooOld: string[] = [];
-    for (const program of await this.#candidates()) {
+    for (const program of await this.#candidates('docker-compose')) {
       if (!(await isExecutable(program))) continue;
       const ended = await runToEnd([program, 'version', '--short'], {}, { signal: AbortSignal.timeout(60_000) });
       const version = ended.stdout.trim().replace(/^v/, '');
@@ -67,6 +67,12 @@ export class Compose {
     return refused(refusal('compose-missing', `${needs}, and ${tooOld.join(', ') || 'this machine has none'}.`));
   }
 
+  /** Whether Compose is there with buildx. Without that, its newer versions use Docker's classic builder. */
+  async hasBuildx(): Promise<boolean> {
+    const found = await Promise.all((await this.#candidates('docker-buildx')).map(isExecutable));
+    return found.includes(true) && (await this.find()).ok;
+  }
+
   /** Runs Compose against the engine. A refusal means that it did not start; the caller judges the exit code. */
   async run({ args, variables, ...rest }: ComposeCall): Promise<Outcome<ProgramEnd>> {
     const program = await this.find();
@@ -76,7 +82,7 @@ export class Compose {
     return ok(await runToEnd([program.value, '--ansi', 'never', ...args], { ...variables, ...own }, rest));
   }
 
-  async #candidates(): Promise<readonly string[]> {
+  async #candidates(name: string): Promise<readonly string[]> {
     const { configFile, path } = this.#settings;
     const text = await readFile(configFile, 'utf8').catch(() => '');
     const extra = z.object({ cliPluginsExtraDirs: z.array(z.string()) }).safeParse(parseJsonOrNull(text)).data;
@@ -86,7 +92,7 @@ export class Compose {
       ...PLUGIN_DIRECTORIES,
       ...path.split(delimiter).filter((directory) => directory.startsWith('/')),
     ];
-    return directories.map((directory) => join(directory, 'docker-compose'));
+    return directories.map((directory) => join(directory, name));
   }
 }
 

@@ -1,6 +1,4 @@
 // Whether this machine can run Compose projects. `doctor` shows the answer, and no project starts without a good one.
-import { access, constants } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { DriverTrial } from '@idunn/drivers';
 import type { Projects } from './projects.ts';
 
@@ -35,21 +33,14 @@ export function judgeEngine({ isRoot, socket, engine, composeFault, hasBuildx }:
   return { kind: 'usable', version: engine.name, proves: 'a rootful engine, and Compose 2.20 or newer', ...limit };
 }
 
-/** Where the `docker` command looks for its plugins. */
-const PLUGIN_DIRECTORIES = ['/usr/local/lib', '/usr/local/libexec', '/usr/lib', '/usr/libexec'].map(
-  (base) => `${base}/docker/cli-plugins`,
-);
-
 export async function tryEngine(projects: Projects): Promise<DriverTrial> {
   const { engine, compose } = (await projects.load()).context;
   const [name, security, program] = await Promise.all([engine.describe(), engine.security(), compose.find()]);
-  const directories = [...(program.ok ? [join(program.value, '..')] : []), ...PLUGIN_DIRECTORIES];
-  const found = await Promise.allSettled(directories.map((one) => access(join(one, 'docker-buildx'), constants.X_OK)));
   return judgeEngine({
     isRoot: process.geteuid?.() === 0,
     socket: engine.socket,
     engine: name.ok && security.ok ? { ...security.value, name: name.value } : null,
     composeFault: program.ok ? null : program.refusal.reason,
-    hasBuildx: found.some(({ status }) => status === 'fulfilled'),
+    hasBuildx: await compose.hasBuildx(),
   });
 }

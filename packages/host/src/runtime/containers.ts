@@ -61,15 +61,22 @@ export function createContainers(options: HostOptions): Containers {
   };
 }
 
-/** `USER:PASSWORD`, if there is one. A registry that wants one says so at the pull. */
 async function pullLogin(
-  { secrets, environment, settings }: HostOptions,
+  options: HostOptions,
   reference: string,
   login: NonNullable<ImageProgram['login']>,
 ): Promise<Outcome<string | null>> {
-  const { apiHost, loginFor, readLogin } = await import('@idunn/drivers/registry');
-  if (login !== 'machine') return readLogin(login, secrets);
+  if (login === 'machine') return ok(await machineLogin(options, reference.replace(/@.*/, '')));
+  return (await import('@idunn/drivers/registry')).readLogin(login, options.secrets);
+}
+
+/** `USER:PASSWORD`, if there is one. A registry that wants one says so at the pull. */
+export async function machineLogin(
+  { secrets, environment, settings }: HostOptions,
+  repository: string,
+): Promise<string | null> {
+  const { apiHost, loginFor } = await import('@idunn/drivers/registry');
   const file = settings().registry?.auth_file ?? dockerConfigOf({ environment, home: secrets.home ?? '/' });
-  const found = await loginFor(reference.replace(/@.*/, '').replace(/^[^/]*/, apiHost), file, false).catch(() => null);
-  return ok(found?.basic ? Buffer.from(found.basic.slice('Basic '.length), 'base64').toString() : null);
+  const found = await loginFor(repository.replace(/^[^/]*/, apiHost), file, false).catch(() => null);
+  return found?.basic ? Buffer.from(found.basic.slice('Basic '.length), 'base64').toString() : null;
 }

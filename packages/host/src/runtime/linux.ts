@@ -15,7 +15,7 @@ import {
   trySandbox,
   whyNotIsolated,
 } from '@idunn/drivers';
-import { createContainers } from './containers.ts';
+import { createContainers, machineLogin } from './containers.ts';
 import { createManagers } from './managers.ts';
 import type { LinuxDrivers, Runtime, RuntimeContext } from './port.ts';
 
@@ -60,7 +60,20 @@ export async function openLinuxRuntime(context: RuntimeContext): Promise<LinuxRu
   void workload.clearManagers(null).catch((error: unknown) => warn('managers', String(error)));
 
   const steps = { ...secrets, fleet: name, bubblewrap, delegated, uid, hidden, clock };
-  const containerRunner = createContainerRunner({ ...secrets, stages, socket: containers.socket, uid, hidden, clock });
+  const containerRunner = createContainerRunner({
+    ...secrets,
+    stages,
+    socket: containers.socket,
+    uid,
+    hidden,
+    clock,
+    login: (repository) => machineLogin(host, repository),
+    async sharedBuilder(...request) {
+      // Compose projects need a root daemon, and so does their builder.
+      const loaded = uid === 0 ? await context.projects.load() : null;
+      return loaded?.driver.sharedBuilder(loaded.context)(...request) ?? null;
+    },
+  });
   return {
     workload,
     runner: createRunner(

@@ -36,8 +36,6 @@ export interface FoundDockerfile {
   readonly isForDevelopment: boolean;
   /** Why it gives no image for a server, as a sentence that begins with its path. */
   readonly obstacle: string | null;
-  /** Its steps can be taken over. Git's own files give a build only its version. */
-  readonly isTranslatable: boolean;
 }
 
 /** The repository's Dockerfiles, the best for a server first. */
@@ -92,7 +90,6 @@ function examine(
     registries: [],
     image: null,
     isOfApp: isPlain,
-    isTranslatable: false,
     isForDevelopment: FOR_DEVELOPMENT.test(path),
   };
   try {
@@ -109,20 +106,19 @@ function examine(
     const bases = originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image : []));
     const open = bases.find(({ reference }) => /PLEASE|CHANGE_?ME|REQUIRED/.test(reference));
     const isForDevelopment = found.isForDevelopment || (development && start === undefined);
-    const [fault] = [
+    const [obstacle = null] = [
       isForDevelopment && `${path} is for development`,
       lacks(context) !== undefined && `${path} copies ${lacks(context)}, which is not in Git`,
       open !== undefined && `${path} needs a build argument for ${open.reference}`,
       /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
     ].filter((one) => one !== false);
-    const obstacle = fault ?? (files.length < copied.length ? `${path} copies .git, which a build does not get` : null);
     // Without a program at the top, even a laptop's file shows which folder holds the app.
     const isOnlyApp = build.context !== undefined && !hasManifest('.');
     const isOfApp =
       isPlain || isOnlyApp || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
     const all = { ...found, context, stage, registries, copied, image };
-    return { ...all, isOfApp, isForDevelopment, obstacle, isTranslatable: !fault };
+    return { ...all, isOfApp, isForDevelopment, obstacle };
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };

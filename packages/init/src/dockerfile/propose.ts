@@ -22,7 +22,7 @@ import { storesOf } from '../stores.ts';
 import { databasesOf } from './databases.ts';
 import { type Findings, findingsOf, leftOut, unusedStart } from './find.ts';
 import { healthOf, portOf } from './port.ts';
-import { needOfRoot } from './root.ts';
+import { needOfRoot, rootFindings } from './root.ts';
 import { tasksOf, wordsInImage } from './tasks.ts';
 import { settledVariables, variablesOf } from './variables.ts';
 import { volumesOf } from './volumes.ts';
@@ -154,14 +154,13 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findi
       `${chosen}; --builder stack builds without it`,
     ),
     (isUnstarted ? suspicion : declaredFact)(`it is started by ${start.value}`, start.where ?? ''),
-    ...(ofRoot === null ? [] : [declaredFact('it starts as root, of its container only', `its start runs ${ofRoot}`)]),
   ];
   const hasServer = postgres !== null || wishes.hasServer === true;
   const hasState = stores.length > 0 || hasServer;
   const servers = serverDoubts(facts, stores, postgres !== null, settings.doubts);
   const isElsewhere = !hasServer && [...servers, ...settings.doubts].some(isDatabaseDoubt);
   const tasks = tasksOf(facts, known, start.value, hasState && !isElsewhere);
-  const parts = [port, health, databases, volumes, variables];
+  const parts = [rootFindings(facts, ofRoot, target), port, health, databases, volumes, variables];
   const proposal: Proposal = {
     kind: 'dockerfile',
     name: target,

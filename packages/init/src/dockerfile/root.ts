@@ -2,6 +2,7 @@ import type { Described } from '../declared/described.ts';
 import { SUPERVISOR_FILES } from '../declared/files.ts';
 import { fileBehind } from '../declared/shell.ts';
 import type { Facts } from '../facts.ts';
+import { declaredFact, type Proposal } from '../model.ts';
 
 const OF_ROOT =
   /(?<![\w-])(gosu|su-exec|setpriv|runuser|su|chown|usermod|groupmod) (?!.*\|\| *(?:true|:))|^(\/init)\b/m;
@@ -17,4 +18,23 @@ export function needOfRoot(facts: Facts, { user = 'root' }: Described, start: st
   const [, command, supervisor] = OF_ROOT.exec(scripts.join('\n')) ?? [];
   const switches = facts.texts.some(({ path, text }) => SUPERVISOR_FILES.test(path) && /^user *=/m.test(text));
   return command ?? supervisor ?? (switches && /supervisord/.test(scripts.join()) ? 'supervisord' : null);
+}
+
+/** What `init` says about a start that needs root. It ticks that only if the engine has said that it maps ids. */
+export function rootFindings(
+  { engine }: Pick<Facts, 'engine'>,
+  need: string | null,
+  target: string,
+): Pick<Proposal, 'guesses' | 'doubts'> {
+  if (need === null) return { guesses: [], doubts: [] };
+  const because = `its start runs ${need}`;
+  if (engine?.mapsIds)
+    return { guesses: [declaredFact('it starts as root, of its container only', because)], doubts: [] };
+  const isKnown = engine?.mapsIds === false;
+  const lack = isKnown ? 'this Docker maps no ids' : 'no engine has said that it maps ids';
+  const remedy =
+    `Deploy it with idunn up ${target} --allow-root. As with docker run, its root is then the machine’s root.\n` +
+    'With Podman or Docker’s userns-remap, it needs no such grant.';
+  const what = `${because}, which needs root, and ${lack}`;
+  return { guesses: [], doubts: [{ what, remedy, ...(isKnown && { isBlocking: true }) }] };
 }

@@ -32,7 +32,7 @@ export function imageSteps(
 ) {
   const { folder: app = '.', facts: top = facts } = facts.outer ?? {};
   const file = deploymentOf(top).dockerfiles.find(
-    ({ isTranslatable, context, isOfApp }) => isTranslatable && (context === '.' ? isOfApp : context === app),
+    ({ obstacle, context, isOfApp }) => obstacle === null && (context === '.' ? isOfApp : context === app),
   );
   if (file === undefined || language === null) return null;
   let image: ReturnType<typeof followImage>;

@@ -83,7 +83,8 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
       if (Object.values(FILE_SYSTEMS).every((known) => known !== type)) return undefined;
       const spare = await takeOver(plan, stage).catch(diskErrorAsNull);
       const tree = await realpath(stagePaths(stages, stage).tree);
-      const files = new StageFiles(tree, spare, clock.wallMs(), projectOf(plan.launch) !== null);
+      const buildsOnlyImages = projectOf(plan.launch) !== null || plan.steps[0]?.dockerfile !== undefined;
+      const files = new StageFiles(tree, spare, clock.wallMs(), buildsOnlyImages);
       building.set(plan.target, { stage, files });
       return files;
     },

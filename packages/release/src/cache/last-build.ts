@@ -64,8 +64,10 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
       });
     },
 
-    /** Looks at both ends: a jar or an image hides the id, and a downloaded plugin hides the variable. */
+    /** Looks at both ends: a jar hides the id, and a downloaded plugin hides the variable. */
     async embedsCommit(plan: AnyPlan, stage: StageId, sources: readonly ArtifactFile[], built: Built) {
+      // An image may hold `.git`. The engine's own cache knows whether it does.
+      if (plan.steps.some(({ dockerfile }) => dockerfile !== undefined)) return true;
       const others = sources.filter(({ path }) => path !== plan.source.recipePath);
       if (COMMIT_VARIABLES.some((name) => JSON.stringify(plan.steps).includes(name))) return true;
       if (await anyHolds(stagePaths(at.stages, stage).tree, others, COMMIT_VARIABLES)) return true;

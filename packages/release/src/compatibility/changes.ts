@@ -75,6 +75,9 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         '/run, /tmp, the fleet’s directories or other services’ data. If the app needs one to start, ' +
         'rehearsal.network = true allows that in its rehearsal, and ends its replays.',
     serverChange(binding),
+    Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
+      'Its Dockerfile gets .git, unless .dockerignore names it. If the image serves its files, ignore .git. ' +
+        'On Docker it is built by BuildKit where the binding allows, and then only up --no-cache renews base images.',
   ],
 };
 

@@ -14,6 +14,10 @@ export interface RunRequest {
   readonly cacheClearedBy?: string | undefined;
   /** Set for a preview's step. */
   readonly previewOf?: string | undefined;
+  /** Set for the step of a tenant's service. */
+  readonly tenant?: string | undefined;
+  /** Set for the step of a Dockerfile. */
+  readonly history?: SourceHistory | undefined;
   /** The id of the user that the release will run as. */
   readonly serviceUser?: number | undefined;
   /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
@@ -24,9 +28,12 @@ export interface RunRequest {
   readonly project?: ProjectStep | undefined;
 }
 
-export interface ProjectStep {
+export interface ProjectStep extends SourceHistory {
   readonly target: string;
   readonly launch: LaunchContract;
+}
+
+export interface SourceHistory {
   /** The paths of the tree that are a repository's root: the empty one, and each submodule's. */
   readonly repositories: readonly string[];
   /** Makes a `.git` at each of these repositories. The runner removes them before the step ends. */

@@ -2,7 +2,7 @@ import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RunnerGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
-import type { ProjectStep, RunReport } from '../ports/runner-port.ts';
+import type { ProjectStep, RunReport, SourceHistory } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepLookup } from '../ports/step-cache-port.ts';
 import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
@@ -55,10 +55,11 @@ export async function runSteps(
         const given = step.cache === undefined ? withCommit(grant, plan.source.commit) : grant;
         const request = { requestId: ports.ids.fresh('step'), stage: where, step, grant: given };
         const files = ports.keptStages?.filesOf(where);
-        const { cacheClearedBy, previewOf } = plan;
-        const ofPlan = { cacheClearedBy, previewOf, serviceUser: plan.launch?.identity?.users[0].uid };
+        const { cacheClearedBy, previewOf, tenant } = plan;
+        const ofPlan = { cacheClearedBy, previewOf, tenant, serviceUser: plan.launch?.identity?.users[0].uid };
         const ownsTree = owner === step.profile && step.cache === undefined && step.cacheDirectories === undefined;
-        const ofTree = { changeOwner: files?.changeOwner, ownsTree };
+        const history = step.dockerfile && historyOf(ports, plan, where);
+        const ofTree = { changeOwner: files?.changeOwner, ownsTree, history };
         if (grant.kind === 'compose') {
           const project = projectStep(ports, plan, where);
           return ports.runner.run({ ...request, cacheClearedBy, project }, signal, say);
@@ -96,11 +97,14 @@ export async function runSteps(
   }
 }
 
-function projectStep(ports: StepsContext, { target, launch, source }: AnyPlan, stage: StageId): ProjectStep {
+function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): ProjectStep {
+  const { target, launch } = plan;
   if (launch === undefined) throw new TypeError('a project without a launch');
+  return { target, launch, ...historyOf(ports, plan, stage) };
+}
+
+function historyOf(ports: StepsContext, { target, source }: AnyPlan, stage: StageId): SourceHistory {
   return {
-    target,
-    launch,
     repositories: ['', ...source.gitlinks.map(({ path }) => path)],
     addHistory: async (repositories, signal) =>
       ports.source.addHistory?.(target, source, { stage, repositories }, signal) ?? ok(null),

@@ -1,6 +1,7 @@
+import type { BuildSurroundings } from '../dockerfile/build.ts';
 import type { StepSurroundings } from '../runner/step.ts';
 
-export interface ContainerRunnerOptions extends StepSurroundings {
+export interface ContainerRunnerOptions extends StepSurroundings, Pick<BuildSurroundings, 'login' | 'sharedBuilder'> {
   /** The container engine's socket, as currently set in fleet.toml or agent.toml. */
   readonly socket: () => Promise<string>;
   /** The user that Idunn runs as. */

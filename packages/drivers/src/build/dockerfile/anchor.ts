@@ -1,4 +1,4 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { MOST_LIMIT_FACTOR } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
@@ -53,35 +53,4 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
   const started = made.ok ? await engine.start(name) : made;
   const pid = started.ok ? await addToBackground(engine, name) : started;
   return !pid.ok || pid.value > 0 ? pid : refused(refusal('step-not-started', `The container ${name} ended at once.`));
-}
-
-interface BuilderContext extends Pick<DockerfileGrant, 'network' | 'limits'> {
-  readonly isPodman: boolean;
-  readonly anchor: { readonly name: string; readonly pid: number };
-  /** The Dockerfile feature that needs BuildKit, or `null` if there is none. */
-  readonly modern: string | null;
-}
-
-/** The build parameters that enforce the network and limits. Podman ignores Docker's `networkmode`. */
-export function builderOptions(context: BuilderContext): Outcome<Readonly<Record<string, string>>> {
-  const { network, limits, isPodman, anchor, modern } = context;
-  const { memoryBytes, cpuMillis } = limits;
-  const held = {
-    ...(memoryBytes === null ? {} : { memory: String(memoryBytes), memswap: String(memoryBytes) }),
-    ...(cpuMillis === null ? {} : { cpuperiod: '100000', cpuquota: String(cpuMillis * 100) }),
-  };
-  if (isPodman) {
-    const joined = (Name: string, file: string) => ({ Name, Path: `/proc/${anchor.pid}/ns/${file}` });
-    const reach = network === 'host' ? { Name: 'network', Host: true } : joined('network', 'net');
-    return ok({ ...held, nsoptions: JSON.stringify([reach, joined('pid', 'pid')]) });
-  }
-  const networkmode = network === null ? 'none' : network === 'host' ? 'host' : `container:${anchor.name}`;
-  if (modern === null) return ok({ ...held, networkmode });
-  if (Object.keys(held).length === 0 && !networkmode.includes(':')) return ok({ version: '2', networkmode });
-  const reason = `With ${modern} Docker builds by BuildKit, which holds no limits and no list of hosts.`;
-  const remedy =
-    network !== 'host' && network?.preview
-      ? 'A preview needs that list. Leave the flag out of the Dockerfile, or use Podman.'
-      : 'Under [runner.dockerfile] in the binding, remove the limits and use network = "host"; or use Podman.';
-  return refused(refusal('limit-not-enforceable', reason, { remedy }));
 }

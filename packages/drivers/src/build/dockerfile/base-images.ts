@@ -12,8 +12,10 @@ export interface BaseImage {
   readonly shell: readonly string[] | undefined;
 }
 
-/** The repository prefix under which the container engine stores every target's releases. */
-const RELEASES = 'localhost/idunn';
+/** The repository prefixes under which the container engine stores every target's builds and releases. */
+const RELEASES = ['localhost/idunn', 'localhost/idunn-build', 'localhost/idunn-compose'];
+/** Docker's own syntax. Any other frontend could use images that the binding does not grant. */
+export const FRONTENDS: readonly string[] = ['docker.io/docker/dockerfile', 'docker.io/docker/dockerfile-upstream'];
 
 /**
  * I11: returns every image that the build uses. If one is not granted, the refusal gives the binding line that would
@@ -25,7 +27,7 @@ export function grantedImages(
   registries: readonly string[],
 ): Outcome<readonly ImageName[]> {
   const named = originsOf(dockerfile).filter((origin) => origin.kind === 'image');
-  const release = named.find(({ image }) => isOfRegistries(image, [RELEASES]));
+  const release = named.find(({ image }) => isOfRegistries(image, RELEASES));
   if (release !== undefined) {
     return refused(refusal('dockerfile-unusable', `${file}:${release.line}: a release is no base image.`));
   }
@@ -37,15 +39,20 @@ export function grantedImages(
   return refused(refusal('dockerfile-not-granted', `${uses}. The binding grants no such registry.`, { remedy }));
 }
 
-/**
- * Pulls a tag on every build, because anyone may have created the engine's local image of that name. If the pull fails,
- * the local image is used only if it was pulled from that repository before, e.g. by an operator with a password.
- */
-export async function pullBase(
+export interface Pulling {
+  /** Pulls a tag even if the engine has it. */
+  readonly looksForNewer: boolean;
+  /** `USER:PASSWORD` for a repository, or `null`. */
+  readonly login: (repository: string) => Promise<string | null>;
+  readonly signal: AbortSignal;
+  readonly line: (text: string) => void;
+}
+
+/** The engine's own image counts only if it was pulled from that repository, because any image can get any name. */
+export async function obtainBase(
   engine: ContainerEngine,
   { repository, reference }: ImageName,
-  signal: AbortSignal,
-  say: (line: string) => void,
+  { looksForNewer, login, signal, line }: Pulling,
 ): Promise<Outcome<BaseImage>> {
   const find = async () => {
     const had = await engine.image(reference);
@@ -54,14 +61,24 @@ export async function pullBase(
     return had.ok && had.value && pulled ? { image: had.value, pinned: pulled.reference } : null;
   };
   const isPinned = reference.includes('@');
-  const failure = isPinned && (await find()) !== null ? null : await engine.pull(reference, signal);
-  const found = await find();
+  let found = await find();
+  let failure: string | null = null;
+  if (found === null || (looksForNewer && !isPinned)) {
+    line(`pulling ${reference}`);
+    const pair = await login(repository);
+    failure = await engine.pull(reference, signal, pair);
+    // A registry refuses an expired login even for a public image.
+    if (failure !== null && pair !== null && (await engine.pull(reference, signal)) === null) failure = null;
+    found = await find();
+  }
   if (found === null) {
-    const remedy = `Check the name. If the registry needs a password, log in and pull ${reference} yourself.`;
+    const remedy =
+      'Check the name. For a private image, run docker login on the server as the daemon’s user. ' +
+      `For a preview or a tenant, also pull ${reference} there.`;
     const reason = `The image ${reference} cannot be pulled: ${failure ?? 'the engine did not get it'}`;
     return refused(refusal('image-unavailable', reason, { remedy }));
   }
-  if (failure !== null) say(`${reference} cannot be pulled now, so the copy from an earlier pull is used: ${failure}`);
+  if (failure !== null) line(`${reference} cannot be pulled now, so the copy from an earlier pull is used: ${failure}`);
   const { Config } = found.image;
   const trigger = Config.OnBuild?.find((text) => !isPlainTrigger(text));
   if (trigger !== undefined) {
@@ -69,4 +86,23 @@ export async function pullBase(
   }
   const environment = new Map(Object.entries(variablesOf(found.image)));
   return ok({ pinned: isPinned ? reference : found.pinned, environment, shell: Config.Shell ?? undefined });
+}
+
+/**
+ * The image of `# syntax=docker/dockerfile`, pinned. `null`: BuildKit reads the file with the version that it has
+ * built in, which suits most files.
+ */
+export async function obtainFrontend(
+  engine: ContainerEngine,
+  { syntax }: Dockerfile,
+  registries: readonly string[],
+  pulling: Pulling,
+): Promise<string | null> {
+  const name = syntax === null ? null : imageName(syntax);
+  if (name === null || !isOfRegistries(name, FRONTENDS)) return null;
+  const had = isOfRegistries(name, registries) ? await obtainBase(engine, name, pulling) : null;
+  if (had?.ok) return had.value.pinned;
+  const why = had?.refusal.reason ?? `The binding’s registries lack "${name.repository}".`;
+  pulling.line(`Docker’s built-in syntax is used in place of ${syntax}. ${why}`);
+  return null;
 }

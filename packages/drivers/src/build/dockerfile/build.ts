@@ -2,19 +2,20 @@ import { PassThrough } from 'node:stream';
 import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
-import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
-import { builderOptions, startAnchor } from './anchor.ts';
-import { engineBuild } from './engine-build.ts';
-import { GRANT_NETWORK, type PreparedBuild, prepareBuild, secretFile } from './prepare.ts';
+import { startAnchor } from './anchor.ts';
+import { type Anchoring, buildAnchored } from './anchored-build.ts';
+import { type Builder, beyondBuildKit, type SharedBuilder, wayToBuildKit } from './builder.ts';
+import { buildInSession } from './buildkit/session.ts';
+import { asClone } from './clone.ts';
+import type { Built } from './engine-build.ts';
+import { type BuildMachine, GRANT_NETWORK, type PreparedBuild, prepareBuild } from './prepare.ts';
 import { pruneLayers, sealImage } from './seal-image.ts';
-import { openSecretSession } from './secret-session.ts';
 
-export interface BuildSurroundings {
-  readonly engine: ContainerEngine;
-  readonly stages: string;
+export interface BuildSurroundings extends BuildMachine {
+  readonly sharedBuilder?: SharedBuilder | undefined;
   readonly uid: number;
   readonly timers: Timers;
   /** The labels by which the next daemon finds the build's containers. */
@@ -30,49 +31,40 @@ const WIND_DOWN_MS = 10_000;
 
 /** Builds a Dockerfile as a step whose output is the image's archive. */
 export async function startBuild(site: RunContext, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
-  const { engine, stages, uid, timers, labels, ended } = surroundings;
+  const { engine, uid, timers, labels, ended } = surroundings;
   const { request, grant, paths } = site;
   const { network, limits } = grant;
   const name = `idunn-${request.requestId}`;
-  const described = await engine.describe();
-  if (!described.ok) {
-    ended();
-    return described;
-  }
-  const isPodman = described.value.startsWith('Podman');
   const store = await engine.storeDirectory();
   if (store !== null) await backgroundWork.getStore()?.addDisk(store, 'engine');
-  const prepared = await prepareBuild(engine, site, stages, described.value);
+  const prepared = await prepareBuild(site, surroundings);
   if (!prepared.ok) {
     ended();
     return prepared;
   }
+  const { builder, images } = prepared.value;
   await makeRecord(paths.root);
   const egress =
     network === null || network === 'host' ? null : await openEgress(paths.root, network, site.line, grant.environment);
   const remove = async (): Promise<Outcome<unknown>> => {
-    const removed = await engine.remove(name);
+    const removed = builder === 'buildkit' ? ok(null) : await engine.remove(name);
     ended();
     await egress?.close();
     if (removed.ok) await removeRecord(paths.root);
     return removed;
   };
-  const pid = await startAnchor(engine, { name, labels, uid, limits, egress, timeoutMs: request.step.timeoutMs });
-  const { modern, images } = prepared.value;
-  const options = pid.ok ? builderOptions({ ...grant, isPodman, anchor: { name, pid: pid.value }, modern }) : pid;
-  if (!options.ok) {
+  const { timeoutMs } = request.step;
+  const pid =
+    builder === 'buildkit' ? null : await startAnchor(engine, { name, labels, uid, limits, egress, timeoutMs });
+  if (pid?.ok === false) {
     await remove();
-    return options;
+    return pid;
   }
+  const isPodman = builder === 'podman';
+  const anchoring = pid && { network, limits, isPodman, anchor: { name, pid: pid.value } };
   const [over, stdout] = [new AbortController(), new PassThrough()];
   const write = (text: string): void => void stdout.write(text);
-  const done = build(
-    { ...site, signal: over.signal },
-    { ...surroundings, isPodman },
-    prepared.value,
-    options.value,
-    write,
-  );
+  const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, anchoring, write);
   // If the connection closes while a command writes, Podman can hang and keep the build's containers forever. So kill
   // the command first by removing the helper container, and let Podman fail the build itself.
   const windDown = async (): Promise<void> => {
@@ -94,7 +86,9 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
       const removed = await remove();
       // The layers of the steps that did finish would otherwise keep a disk full.
       if (backgroundWork.getStore()?.lacksDisk()) await pruneLayers(engine, prepared.value.owner, []);
-      const failure = outcome.ok ? null : noteOf(outcome.refusal.reason, grant, egress?.refused() ?? null);
+      const failure = outcome.ok
+        ? null
+        : noteOf(site.redact(outcome.refusal.reason), grant, builder, egress?.refused() ?? null);
       return {
         contacted: egress?.contacted() ?? [],
         images,
@@ -107,25 +101,27 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
 }
 
 async function build(
-  { request, tree, paths, signal }: RunContext,
-  { engine, labels, isPodman }: BuildSurroundings & { readonly isPodman: boolean },
-  { context, args, owner, secrets }: PreparedBuild,
-  options: Readonly<Record<string, string>>,
+  { request, tree, paths, signal, redact }: RunContext,
+  { engine, labels, sharedBuilder }: BuildSurroundings,
+  { order, use, owner, isOldDocker }: PreparedBuild,
+  anchoring: Anchoring | null,
   write: (text: string) => void,
 ): Promise<Outcome<unknown>> {
-  const opening = secrets.size > 0 && !isPodman ? openSecretSession(engine.socket, secrets, signal) : null;
-  const opened = await opening?.catch(messageOf);
-  if (typeof opened === 'string') return refused(refusal('step-failed', `The secrets cannot be mounted: ${opened}.`));
-  using session = opened;
-  const files = JSON.stringify([...secrets.keys()].map((id, at) => `id=${id},src=${secretFile(at)}`));
-  const mounted = session ? { session: session.id } : secrets.size > 0 && { secrets: files };
-  const query = { ...options, ...mounted, buildargs: JSON.stringify(args) };
-  const built = await engineBuild(engine.socket, context(), query, signal, write);
+  const { socket } = engine;
+  const built = await asClone<Built>({ tree, history: request.history, uses: [use] }, signal, async () => {
+    if (anchoring !== null) return buildAnchored(socket, { ...anchoring, order }, signal, write);
+    const shared = isOldDocker ? null : await sharedBuilder?.(socket, order, signal, { write, redact });
+    return shared ?? buildInSession(socket, order, signal, write);
+  }).catch((error: unknown) =>
+    refused(refusal('step-failed', `The build’s files cannot be prepared: ${messageOf(error)}`)),
+  );
   if (!built.ok) return built;
   return sealImage(engine, built.value, { request, tree, paths, signal, labels, owner, write });
 }
 
-function noteOf(failure: string, { network, limits }: DockerfileGrant, barred: string | null): string {
+function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barred: string | null): string {
+  const { network, limits } = grant;
+  const beyond = builder === 'classic' ? beyondBuildKit(grant) : null;
   const isKilled = /\b137\b|signal: killed/.test(failure) && limits.memoryBytes !== null;
   const isOffline = network === null && /RUN|non-zero code|did not complete|executor failed/.test(failure);
   return [
@@ -133,5 +129,8 @@ function noteOf(failure: string, { network, limits }: DockerfileGrant, barred: s
     ...(barred === null ? [] : [barred]),
     ...(isKilled ? [`It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.`] : []),
     ...(isOffline && !isKilled ? [`The build has no network. If it needs one, ${GRANT_NETWORK}.`] : []),
+    ...(beyond === null
+      ? []
+      : [`Docker’s classic builder ran, as BuildKit cannot enforce ${beyond}.`, wayToBuildKit(grant)]),
   ].join(' ');
 }

@@ -7,8 +7,17 @@ import type { AddEntry } from '@idunn/release/tar';
 
 /** The name of the rewritten Dockerfile in the context. */
 export const BUILD_FILE = '.idunn-dockerfile';
-const IGNORE_FILES = ['.dockerignore', '.containerignore'];
+export const IGNORE_FILES: readonly string[] = ['.dockerignore', '.containerignore'];
 const TEXT_LIMIT_BYTES = 1_048_576;
+
+type IgnoreFile = Ignoring & { readonly text: string };
+
+export interface BuildContext {
+  readonly directory: string;
+  readonly rules: IgnoreFile;
+  /** Further files by name: the here-documents of `COPY`, for a builder that has none. */
+  readonly files: ReadonlyMap<string, string>;
+}
 
 /** The real path; `null` if it is missing, or a link leads out of the tree. */
 export async function inTree(tree: string, path: string): Promise<string | null> {
@@ -25,17 +34,17 @@ export async function textInTree(tree: string, path: string): Promise<string | n
 }
 
 /** The Dockerfile's own ignore file comes before that of the context. */
-export async function ignoringOf(tree: string, dockerfile: string, context: string): Promise<Outcome<Ignoring>> {
+export async function ignoringOf(tree: string, dockerfile: string, context: string): Promise<Outcome<IgnoreFile>> {
   for (const path of [`${dockerfile}.dockerignore`, ...IGNORE_FILES.map((name) => join(context, name))]) {
     const text = await textInTree(tree, path);
     try {
-      if (text !== null) return ok(ignoring(text));
+      if (text !== null) return ok({ ...ignoring(text), text });
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       return refused(refusal('dockerfile-unusable', `${path} has a pattern whose [range] is not valid.`));
     }
   }
-  return ok(ignoring(''));
+  return ok({ ...ignoring(''), text: '' });
 }
 
 /** Adds the Dockerfile, and an ignore file that keeps it out of `COPY . .`. */
@@ -44,19 +53,27 @@ export async function addDockerfile(add: AddEntry, text: string): Promise<void> 
   await add({ name: '.dockerignore' }, `${BUILD_FILE}\n.dockerignore\n`);
 }
 
-/** Adds the files that are not ignored, with the modes of an ordinary checkout. Follows no symlink. */
-export async function addDirectory(add: AddEntry, top: string, rules: Ignoring, below = ''): Promise<void> {
-  for (const child of (await readdir(join(top, below))).sort()) {
-    const name = join(below, child);
-    if (name === BUILD_FILE || IGNORE_FILES.includes(name)) continue;
-    const path = join(top, name);
-    const [found, isIgnored] = [await lstat(path), rules.ignores(name)];
-    const header = { name, mtime: found.mtime, mode: found.mode & 0o100 ? 0o755 : 0o644 };
-    if (found.isDirectory()) {
-      if (!isIgnored) await add({ ...header, type: 'directory' });
-      if (!isIgnored || rules.hasExceptions) await addDirectory(add, top, rules, name);
-    } else if (isIgnored) continue;
-    else if (found.isSymbolicLink()) await add({ ...header, type: 'symlink', linkname: await readlink(path) });
-    else if (found.isFile()) await add({ ...header, size: found.size }, fileChunks(path));
+/** Adds the files that are not ignored or skipped, with the modes of an ordinary checkout. Follows no symlink. */
+export async function addContext(
+  add: AddEntry,
+  { directory, rules, files }: BuildContext,
+  skips: (name: string) => boolean,
+): Promise<void> {
+  async function addDirectory(below: string): Promise<void> {
+    for (const child of (await readdir(join(directory, below))).sort()) {
+      const name = join(below, child);
+      if (skips(name)) continue;
+      const path = join(directory, name);
+      const [found, isIgnored] = [await lstat(path), rules.ignores(name)];
+      const header = { name, mtime: found.mtime, mode: found.mode & 0o100 ? 0o755 : 0o644 };
+      if (found.isDirectory()) {
+        if (!isIgnored) await add({ ...header, type: 'directory' });
+        if (!isIgnored || rules.hasExceptions) await addDirectory(name);
+      } else if (isIgnored) continue;
+      else if (found.isSymbolicLink()) await add({ ...header, type: 'symlink', linkname: await readlink(path) });
+      else if (found.isFile()) await add({ ...header, size: found.size }, fileChunks(path));
+    }
   }
+  await addDirectory('');
+  for (const [name, text] of files) await add({ name }, text);
 }

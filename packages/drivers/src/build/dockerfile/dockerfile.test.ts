@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ignoring, originsOf, readDockerfile } from '@idunn/kernel/dockerfile';
-import { builderOptions } from './anchor.ts';
+import { confiningOptions } from './anchored-build.ts';
 import { grantedImages } from './base-images.ts';
+import { type Builder, builderFor, networkOf, preferredBuilder } from './builder.ts';
+import { traceReader } from './buildkit/trace.ts';
 import { NeedsNetwork, type PreviewRules } from './flags.ts';
 import { homeOf, openedEntry } from './open-up.ts';
 import { rewrite } from './rewrite.ts';
-import { traceReader } from './trace.ts';
 
 const args = new Map(Object.entries({ SOURCE_COMMIT: 'abc', TOKEN: 'secret' }));
 const read = (source: string) => readDockerfile(source, { args, architecture: 'x64' });
 
-function rewritten(source: string, hasHostNetwork = false, isPodman = true, preview?: PreviewRules) {
+function rewritten(source: string, hasHostNetwork = false, builder: Builder = 'podman', preview?: PreviewRules) {
   const dockerfile = read(source);
   const environment = new Map([['GOPATH', '/go']]);
   const images = originsOf(dockerfile).flatMap((one) =>
@@ -25,7 +26,8 @@ function rewritten(source: string, hasHostNetwork = false, isPodman = true, prev
     labels: { a: 'b' },
     cacheScope: 'own',
     hasHostNetwork,
-    isPodman,
+    builder,
+    hasHeredocs: builder === 'buildkit',
     ...(preview && { preview }),
   });
 }
@@ -77,14 +79,22 @@ test('I11: every other way to an image or a privilege is refused by name', () =>
 });
 
 test('under Docker an argument keeps the cache of each stage to the target and to its last --no-cache', () => {
-  const { text } = rewritten('FROM a AS b\nRUN c\nFROM b\nRUN d', false, false);
+  const { text } = rewritten('FROM a AS b\nRUN c\nFROM b\nRUN d', false, 'buildkit');
   assert.equal(text.match(/^ARG IDUNN_CACHE=own\nRUN /gm)?.length, 2);
 });
 
 test('I11: a build argument cannot choose the builder', () => {
   const args = new Map([['BUILDKIT_SYNTAX', 'example.org/builder']]);
-  const context = { images: new Map(), args, labels: {}, cacheScope: 'own', hasHostNetwork: false, isPodman: false };
-  assert.throws(() => rewrite(read('ARG BUILDKIT_SYNTAX\nFROM scratch'), context), /BUILDKIT_SYNTAX is not supported/);
+  const context = {
+    images: new Map(),
+    args,
+    labels: {},
+    cacheScope: 'own',
+    hasHostNetwork: false,
+    builder: 'buildkit',
+  } as const;
+  assert.throws(() => rewrite(read('FROM scratch\nARG BUILDKIT_SYNTAX'), context), /BUILDKIT_SYNTAX is not supported/);
+  assert.equal(rewrite(read('FROM scratch'), context).args.size, 0);
 });
 
 test('I11: a URL and the network of the machine need their grant', () => {
@@ -106,15 +116,35 @@ test('I11: a refusal lists the registries to grant, and a release is never a bas
   assert.equal(grantedImages(read('FROM localhost/idunn/fleet:1'), 'Dockerfile', ['localhost']).ok, false);
 });
 
-test('BuildKit is used only where it is needed, and never in place of a limit', () => {
-  const context = { network: null, isPodman: false, anchor: { name: 'a', pid: 1 } };
-  const options = (modern: string | null, memoryBytes: number | null) => {
-    const made = builderOptions({ ...context, modern, limits: { memoryBytes, cpuMillis: null } });
-    return made.ok ? made.value : made.refusal.code;
-  };
-  assert.deepEqual(options(null, 9), { memory: '9', memswap: '9', networkmode: 'none' });
-  assert.deepEqual(options('--mount', null), { version: '2', networkmode: 'none' });
-  assert.equal(options('--mount', 9), 'limit-not-enforceable');
+test('Docker builds with BuildKit, but never in place of a limit or a list of hosts', () => {
+  const open = { network: 'host', limits: { memoryBytes: null, cpuMillis: null } } as const;
+  const limited = { ...open, limits: { memoryBytes: 9, cpuMillis: null } };
+  const listed = { ...open, network: { name: 'few', hosts: [], connections: 1, maxBytes: 1 } };
+  const grants = [open, { ...open, network: null }, limited, listed];
+  const chosen = (text: string, isPreview = false): readonly string[] =>
+    grants.map((grant) => {
+      const builder = builderFor(text, preferredBuilder(grant, { isPodman: false, isPreview }), grant);
+      return builder.ok ? builder.value : 'refused';
+    });
+  assert.deepEqual(chosen('RUN a'), ['buildkit', 'buildkit', 'classic', 'classic']);
+  assert.deepEqual(chosen('COPY --chmod=755 a b'), ['buildkit', 'buildkit', 'refused', 'refused']);
+  assert.deepEqual(new Set(chosen('RUN a', true)), new Set(['classic']));
+  const remapped = grants.map((grant) =>
+    confiningOptions({ ...grant, isPodman: false, anchor: { name: 'a', pid: 1 } }, networkOf(grant, true)),
+  );
+  assert.deepEqual(remapped, [
+    { networkmode: 'default' },
+    { networkmode: 'none' },
+    { networkmode: 'default', memory: '9', memswap: '9' },
+    { networkmode: 'container:a' },
+  ]);
+});
+
+test('BuildKit gets here-documents in a stage before all others, and no file in its context', () => {
+  const { text, files } = rewritten('FROM a\nCOPY --chmod=u+x,g+x <<EOF /b\nFROM c\nEOF', false, 'buildkit');
+  assert.equal(files.size, 0);
+  assert.match(text, /^FROM scratch AS idunn.heredocs\nCOPY <<"(\w+)" \S+\n\1\nCOPY <<"(\w+)" \S+\nFROM c\n\2\nFROM /);
+  assert.ok(text.endsWith('COPY --from=idunn.heredocs --chmod=u+x,g+x .idunn-heredoc-0/EOF /b\n'));
 });
 
 test('the messages of BuildKit become text', () => {
@@ -168,7 +198,9 @@ test('HOME is that of the image’s user', () => {
 test('a preview has no cache mount, and on an old Podman no mount that could lead out of the build', () => {
   const rules = { variables: [], isSafeSource: (path: string) => path !== 'link' };
   const run = (mount: string, preview: PreviewRules = rules) =>
-    rewritten(`FROM a AS a\nFROM b\nRUN --mount=${mount},target=/m x`, false, true, preview).text.split('\n').at(-2);
+    rewritten(`FROM a AS a\nFROM b\nRUN --mount=${mount},target=/m x`, false, 'podman', preview)
+      .text.split('\n')
+      .at(-2);
   assert.equal(run('type=cache'), 'RUN x');
   assert.equal(run('source=file,ro=false'), 'RUN --mount=type=bind,source=file,ro,target=/m x');
   assert.equal(run('from=a'), 'RUN --mount=type=bind,from=idunn-a,target=/m,ro x');

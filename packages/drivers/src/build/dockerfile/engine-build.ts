@@ -4,8 +4,8 @@ import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { call } from '../../runtime/containers/http.ts';
+import { traceReader } from './buildkit/trace.ts';
 import { BUILD_FILE } from './context.ts';
-import { traceReader } from './trace.ts';
 
 export interface Built {
   readonly id: string;
@@ -20,10 +20,10 @@ const messageSchema = z.object({
   aux: z.union([z.string(), z.object({ ID: z.string().optional() })]).nullish(),
 });
 
-/** One call of the engine's builder. Its output goes to `write`. */
+/** One call of the engine's builder, with the context as an archive or in a session. Its output goes to `write`. */
 export async function engineBuild(
   socket: string,
-  context: Readable,
+  context: Readable | null,
   options: Readonly<Record<string, string>>,
   signal: AbortSignal,
   write: (text: string) => void,
@@ -43,6 +43,10 @@ export async function engineBuild(
     if (failure === '' && id !== '' && answer.complete) return ok({ id, layers });
     return refused(refusal('step-failed', failure || 'The engine ended the build without an image.'));
   };
-  const built = await call(socket, { method: 'POST', path: '/build', query, body: context, signal }, read);
+  const built = await call(
+    socket,
+    { method: 'POST', path: '/build', query, ...(context && { body: context }), signal },
+    read,
+  );
   return built.ok ? built.value : built;
 }

@@ -65,7 +65,9 @@ export function flagsOf({ keyword, flags, text, line }: Instruction, context: Fl
       if (value === 'host') throw new NeedsNetwork(line, 'RUN --network=host needs the network of this machine');
     }
     const plain = expandWords(value, context.variables).join(' ');
-    if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain)) return `--${name}${plain && `=${plain}`}`;
+    // These flags have no options, so a list of modes or a pattern may have further signs.
+    if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain.replaceAll(/[,![\]]/g, '')))
+      return `--${name}${plain && `=${plain}`}`;
     throw new DockerfileFault(line, `${keyword} --${name}${value && `=${value}`} is not supported`);
   });
 }

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { writeDurably } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import { call, textOf } from '../../runtime/containers/http.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 
 export const BUILD_LABEL = 'idunn.build';
@@ -12,6 +13,15 @@ export const shortHash = (text: string): string => createHash('sha256').update(t
 
 /** The value of `BUILD_LABEL` on a target's layers. No two fleets share the directory of their stages. */
 export const layerOwner = (stages: string, target: string): string => shortHash(`${stages}/${target}`);
+
+/** The name of a target's newest image from BuildKit. */
+export const builtName = (owner: string): string => `localhost/idunn-build/${owner}:latest`;
+
+/** Whether that image has a label with this value. */
+export async function wasBuiltWith({ socket }: ContainerEngine, owner: string, value: string): Promise<boolean> {
+  const image = await call(socket, { method: 'GET', path: `/images/${builtName(owner)}/json` }, textOf);
+  return image.ok && image.value.includes(JSON.stringify(value));
+}
 
 /** Has a file for each target with layers. A dot before the name marks a removed target. */
 export const layerKeys = (stages: string): string => join(dirname(stages), 'layer-keys');
@@ -42,6 +52,7 @@ export async function removeLayers(engine: ContainerEngine, stages: string, targ
 
 /** The engine lists only layers without a child, so each round may uncover more. */
 async function removeAll(engine: ContainerEngine, owner: string, before: readonly string[] = []): Promise<boolean> {
+  if (before.length === 0 && !(await engine.removeImage(builtName(owner))).ok) return false;
   const listed = await engine.unnamedImages(`${BUILD_LABEL}=${owner}`);
   if (!listed.ok || listed.value.every((id) => before.includes(id))) return listed.ok && listed.value.length === 0;
   for (const id of listed.value) await engine.removeImage(id);

@@ -1,48 +1,51 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Readable } from 'node:stream';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type DockerfileGrant, targetOf } from '@idunn/release';
-import { tarOf } from '@idunn/release/tar';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import type { StepContext } from '../runner/confinement.ts';
-import { type BaseImage, grantedImages, pullBase } from './base-images.ts';
-import { addDirectory, addDockerfile, ignoringOf, inTree, textInTree } from './context.ts';
+import { type BaseImage, grantedImages, obtainBase, obtainFrontend, type Pulling } from './base-images.ts';
+import { type Builder, type BuildOrder, builderFor, networkOf, preferredBuilder } from './builder.ts';
+import type { ContextUse } from './clone.ts';
+import { ignoringOf, inTree, textInTree } from './context.ts';
+import { factsOf } from './facts.ts';
 import { NeedsNetwork } from './flags.ts';
-import { BUILD_LABEL, layerKey, layerOwner, shortHash } from './layers.ts';
+import { BUILD_LABEL, builtName, layerKey, layerOwner, shortHash, wasBuiltWith } from './layers.ts';
 import { rewrite } from './rewrite.ts';
 
 export const GRANT_NETWORK = 'write network = "host" under [runner.dockerfile] in the binding';
 
-/** A build that has passed the binding's grants, with its base images in the engine. */
 export interface PreparedBuild {
-  readonly context: () => Readable;
-  readonly args: Readonly<Record<string, string>>;
-  /** The values of the secret mounts, by id. */
-  readonly secrets: ReadonlyMap<string, string>;
+  readonly builder: Builder;
+  readonly order: BuildOrder;
+  readonly use: ContextUse;
+  /** Whether this is Docker before version 23. It has no here-documents, and today's plugins may refuse it. */
+  readonly isOldDocker: boolean;
   /** The value of `BUILD_LABEL` on every layer of the target. */
   readonly owner: string;
   /** Each `REPOSITORY@sha256:…`. */
   readonly images: readonly string[];
-  /** The first flag that Docker's older builder lacks. */
-  readonly modern: string | null;
 }
 
-export const secretFile = (at: number): string => `.idunn-secret-${at}`;
+export interface BuildMachine {
+  readonly engine: ContainerEngine;
+  readonly stages: string;
+  /** Reads the machine's logins. */
+  readonly login?: Pulling['login'] | undefined;
+}
 
+const OLD_DOCKER = /^Docker (?:1\d|20)\./;
 /** Its mounts can lead out of the build, by a link or a write: CVE-2024-1753 and CVE-2024-11218. */
 const OLD_PODMAN = /^Podman (?:[0-4]\.|5\.[0-2]\.|5\.3\.[01]\b)/;
 
 export async function prepareBuild(
-  engine: ContainerEngine,
   site: StepContext<DockerfileGrant>,
-  stages: string,
-  engineName: string,
+  machine: BuildMachine,
 ): Promise<Outcome<PreparedBuild>> {
   try {
-    return await prepare(engine, site, stages, engineName);
+    return await prepare(site, machine);
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     const reason = `${site.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
@@ -55,10 +58,8 @@ export async function prepareBuild(
 }
 
 async function prepare(
-  engine: ContainerEngine,
   { request, grant, tree, signal, line }: StepContext<DockerfileGrant>,
-  stages: string,
-  engineName: string,
+  { engine, stages, login }: BuildMachine,
 ): Promise<Outcome<PreparedBuild>> {
   const build = request.step.dockerfile;
   if (build === undefined) throw new TypeError('a step without a Dockerfile');
@@ -72,26 +73,40 @@ async function prepare(
   const dockerfile = readDockerfile(source, { stage: build.stage, args, architecture: process.arch });
   const granted = grantedImages(dockerfile, build.file, grant.registries);
   if (!granted.ok) return granted;
-  const images = new Map<string, BaseImage>();
-  const patience = AbortSignal.any([signal, AbortSignal.timeout(request.step.timeoutMs)]);
-  for (const name of granted.value) {
-    line(`pulling ${name.reference}`);
-    const pulled = await pullBase(engine, name, patience, line);
-    if (signal.aborted) return refused(refusal('work-aborted', 'The build was withdrawn.'));
-    if (!pulled.ok) return pulled;
-    images.set(name.reference, pulled.value);
-  }
-  const [target, isPodman] = [targetOf(request.stage), engineName.startsWith('Podman')];
+  const described = await engine.describe();
+  if (!described.ok) return described;
+  const [engineName, target, isPreview] = [described.value, targetOf(request.stage), request.previewOf !== undefined];
+  const isPodman = engineName.startsWith('Podman');
+  const preferred = preferredBuilder(grant, { isPodman, isPreview });
   const owner = layerOwner(stages, target);
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
   const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
   const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history };
+  // Every later plan repeats the last `--no-cache`, and only the first of them looks for newer images.
+  const isCleared = request.cacheClearedBy !== undefined && !(await wasBuiltWith(engine, owner, history));
+  const pulling: Pulling = {
+    looksForNewer: preferred !== 'buildkit' || isCleared,
+    // I11: the operator's logins are not for a branch or a tenant.
+    login: (!isPreview && request.tenant === undefined && login) || (async () => null),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(request.step.timeoutMs)]),
+    line,
+  };
+  const images = new Map<string, BaseImage>();
+  for (const name of granted.value) {
+    const pulled = await obtainBase(engine, name, pulling);
+    if (signal.aborted) return refused(refusal('work-aborted', 'The build was withdrawn.'));
+    if (!pulled.ok) return pulled;
+    images.set(name.reference, pulled.value);
+  }
+  const frontend =
+    preferred === 'buildkit' ? await obtainFrontend(engine, dockerfile, grant.registries, pulling) : null;
+  const isOldDocker = OLD_DOCKER.test(engineName);
   const hasHostNetwork = grant.network === 'host';
   const given = new Map(Object.entries(grant.environment));
   const egress =
     grant.network === null || grant.network === 'host' ? {} : egressEnvironment(grant.network, grant.environment);
   const hasNoLink = (path: string): boolean => existsSync(path) && realpathSync(path) === path;
-  const preview = request.previewOf !== undefined && {
+  const preview = isPreview && {
     preview: {
       variables: Object.keys(egress).filter((name) => !/^[a-z]+_proxy$/i.test(name)),
       ...(OLD_PODMAN.test(engineName) && { isSafeSource: (path: string) => hasNoLink(resolve(top, `./${path}`)) }),
@@ -104,28 +119,35 @@ async function prepare(
     labels,
     cacheScope,
     hasHostNetwork,
-    isPodman,
+    builder: preferred,
+    frontend,
+    hasHeredocs: preferred === 'buildkit' && (frontend !== null || !isOldDocker),
     ...preview,
   });
+  const builder = builderFor(rewritten.text, preferred, grant);
+  if (!builder.ok) return builder;
+  const security = isPodman ? null : await engine.knownSecurity();
+  if (security?.ok === false) return security;
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
   // The engines give a proxy's address to every command, without an ARG.
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
   return ok({
-    context: () =>
-      tarOf(async (add) => {
-        await addDirectory(add, top, rules.value);
-        for (const [name, text] of rewritten.files) await add({ name }, text);
-        // Podman moves these out of the context before it builds.
-        for (const [at, value] of [...(isPodman ? rewritten.secrets.values() : [])].entries()) {
-          await add({ name: secretFile(at), mode: 0o600 }, value);
-        }
-        await addDockerfile(add, rewritten.text);
-      }),
-    args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...egress },
-    secrets: rewritten.secrets,
+    builder: builder.value,
+    order: {
+      target,
+      name: builtName(owner),
+      directory: top,
+      rules: rules.value,
+      files: rewritten.files,
+      dockerfile: rewritten.text,
+      args: { ...Object.fromEntries([...proxies, ...rewritten.args]), ...egress },
+      secrets: rewritten.secrets,
+      network: networkOf(grant, security !== null && security.value.remap !== null),
+    },
+    use: { context: build.context, dockerfile: build.file, facts: factsOf(source, build.stage, args) },
+    isOldDocker,
     owner,
-    images: [...new Set([...images.values()].map(({ pinned }) => pinned))],
-    modern: /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(rewritten.text)?.[1] ?? null,
+    images: [...new Set([...[...images.values()].map(({ pinned }) => pinned), ...(frontend ? [frontend] : [])])],
   });
 }

@@ -7,11 +7,14 @@ import {
   expandWords,
   type FromSource,
   type Instruction,
+  imageName,
   jsonWords,
   type Variables,
 } from '@idunn/kernel/dockerfile';
-import type { BaseImage } from './base-images.ts';
+import { type BaseImage, FRONTENDS } from './base-images.ts';
+import type { Builder } from './builder.ts';
 import { checkFetching, flagsOf, type PreviewRules, variableFor } from './flags.ts';
+import { shortHash } from './layers.ts';
 
 export interface RewriteContext {
   /** By `ImageName.reference`. */
@@ -24,7 +27,11 @@ export interface RewriteContext {
   readonly hasHostNetwork: boolean;
   /** The runner's variables, which a secret mount may name. */
   readonly given?: Variables;
-  readonly isPodman: boolean;
+  readonly builder: Builder;
+  /** The pinned image with which BuildKit reads the file. */
+  readonly frontend?: string | null;
+  /** Whether the builder can `COPY` a here-document. */
+  readonly hasHeredocs?: boolean;
   readonly preview?: PreviewRules;
 }
 
@@ -47,8 +54,8 @@ interface Scope {
 }
 
 const PLATFORM = /^(?:BUILD|TARGET)(?:PLATFORM|OS|ARCH)$/;
-/** Docker's own syntax, which the engines read without pulling it. */
-const USUAL_SYNTAX = /^(?:docker\.io\/)?docker\/dockerfile(?:-upstream)?(?:[:@]|$)/;
+/** The stage that holds the here-documents of `COPY`. */
+const HEREDOCS = 'idunn.heredocs';
 
 /**
  * Produces the Dockerfile for the engine: one instruction per line, and every image pinned by digest. The engine never
@@ -57,19 +64,15 @@ const USUAL_SYNTAX = /^(?:docker\.io\/)?docker\/dockerfile(?:-upstream)?(?:[:@]|
  */
 export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewritten {
   const { syntax, globals, preamble, stages, wanted } = dockerfile;
-  if (syntax !== null && !USUAL_SYNTAX.test(syntax)) {
+  if (syntax !== null && !FRONTENDS.includes(imageName(syntax)?.repository ?? '')) {
     throw new DockerfileFault(
       1,
       `# syntax=${syntax} would run that image as the builder; only docker/dockerfile works`,
     );
   }
-  // I11: BUILDKIT_SYNTAX selects the builder, and related arguments select its caches and network.
-  const reserved = [...context.args.keys()].find((name) => name.startsWith('BUILDKIT_'));
-  if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
-  const lines = dockerfile.escape === '`' ? ['# escape=`'] : [];
+  const lines: string[] = [];
   const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
   const secrets = new Map<string, string>();
-  lines.push(...preamble.map(({ text }) => `ARG ${text}`));
   for (const [name, value] of globals) if (context.args.has(name)) args.set(name, value);
   const nameOf = (origin: FromSource): string => {
     if (origin.kind === 'image') return imageOf(origin, context).pinned;
@@ -84,9 +87,10 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     const { declared, declarations } = scope;
     lines.push(`FROM ${nameOf(base)} AS ${nameOf({ kind: 'stage', stage })}`, `LABEL ${labels.join(' ')}`);
     // BuildKit's cache ignores labels but not arguments, so scope the cache with an argument.
-    if (!context.isPodman) lines.push(`ARG IDUNN_CACHE=${context.cacheScope}`);
+    if (context.builder !== 'podman') lines.push(`ARG IDUNN_CACHE=${context.cacheScope}`);
     // Repeat the inherited `ARG` lines, because only BuildKit passes them to a child stage itself.
-    lines.push(...declarations, ...(context.preview?.variables ?? []).map((name) => `ARG ${name}`));
+    if (context.builder !== 'buildkit') lines.push(...declarations);
+    lines.push(...(context.preview?.variables ?? []).map((name) => `ARG ${name}`));
     for (const one of stage.instructions) {
       // Drop the last stage's ONBUILD triggers. Only Idunn's own layer is built on that stage, and must not run them.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
@@ -115,7 +119,9 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
         secrets.set(id, value);
         return true;
       };
-      const head = [one.keyword, ...flagsOf(one, { ...context, variables, source, takeSecret })].join(' ');
+      const isFromStage = context.hasHeredocs && one.keyword !== 'RUN' && one.heredocs.length > 0;
+      const keyword = isFromStage ? `COPY --from=${HEREDOCS}` : one.keyword;
+      const head = [keyword, ...flagsOf(one, { ...context, variables, source, takeSecret })].join(' ');
       const texts =
         one.keyword === 'RUN'
           ? [after(exported, command(one, scope.shell), scope.shell)]
@@ -125,7 +131,30 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
       if (context.preview && one.keyword === 'LABEL') lines.push(`LABEL ${labels.join(' ')}`);
     }
   }
-  return { text: `${lines.join('\n')}\n`, files, args, secrets };
+  // I11: BUILDKIT_SYNTAX selects the builder, and related arguments select its caches and network.
+  const reserved = [...args.keys()].find((name) => name.startsWith('BUILDKIT_') && name !== 'BUILDKIT_INLINE_CACHE');
+  if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
+  const text = [
+    ...(context.frontend ? [`# syntax=${context.frontend}`] : []),
+    ...(dockerfile.escape === '`' ? ['# escape=`'] : []),
+    ...preamble.map((one) => `ARG ${one.text}`),
+    ...(context.hasHeredocs && files.size > 0 ? heredocStage(files) : []),
+    ...lines,
+    '',
+  ].join('\n');
+  return { text, files: context.hasHeredocs ? new Map() : files, args, secrets };
+}
+
+/**
+ * Keeps here-documents out of the context, and so out of `COPY . .`. No text can become an instruction (I11): it cannot
+ * hold its own hash, and a frontend without here-documents fails at the first, empty one.
+ */
+function heredocStage(files: Variables): readonly string[] {
+  const copy = ([name, body]: readonly [string, string]): string => {
+    const end = `END_${shortHash(body)}`;
+    return `COPY <<"${end}" /${name}\n${body}${end}`;
+  };
+  return [`FROM scratch AS ${HEREDOCS}`, copy(['empty', '']), ...[...files].map(copy)];
 }
 
 function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteContext): BaseImage {

@@ -33,6 +33,8 @@ export interface RegistryAccess {
   readonly dockerConfig: string;
   /** `USER:PASSWORD` from a binding, in place of the machine's logins. */
   readonly pair?: string;
+  /** Whether the container engine reaches this mirror without TLS. */
+  readonly plain?: 'always' | 'allowed' | 'never';
   readonly signal: AbortSignal;
 }
 
@@ -43,10 +45,13 @@ function unreadable(error: unknown): never {
 export type RegistryConnection = ReturnType<typeof connect>;
 
 /** Requests about one repository, with its login and its redirects. Only the registry's own origin gets the login. */
-export function connect({ repository, access, settings, dockerConfig, pair, signal }: RegistryAccess) {
+export function connect({ repository, access, settings, dockerConfig, pair, plain = 'never', signal }: RegistryAccess) {
   const [host, name] = [apiHost(repository), repository.slice(repository.indexOf('/') + 1)];
-  const base = new URL(`https://${host}/v2/${name}/`);
-  const mayBePlain = (url: URL): boolean => LOOPBACK.test(url.hostname) || !!settings.plain_http?.includes(url.host);
+  const base = new URL(`${plain === 'always' ? 'http' : 'https'}://${host}/v2/${name}/`);
+  const mayBePlain = (url: URL): boolean =>
+    (plain !== 'never' && url.host === host) ||
+    LOOPBACK.test(url.hostname) ||
+    !!settings.plain_http?.includes(url.host);
   let authorization: string | null = null;
   let described = 'without a login';
 

@@ -9,6 +9,7 @@ export type { RegistryAccess } from './connection.ts';
 export { apiHost, loginFor, readLogin } from './credentials.ts';
 export { type ImageOrder, type PushedImage, pushImage } from './image.ts';
 export type { LayerFile } from './layer.ts';
+export { throughMirrors } from './mirrors.ts';
 
 /** Delays before retries. A transfer that makes new progress restarts the list. */
 const WAITS_MS = [250, 500, 1_000, 2_000];

@@ -17,6 +17,8 @@ export interface StepContext<Grant extends RunnerGrant> {
   readonly signal: AbortSignal;
   /** Writes a message for the user alongside the step's own output. */
   readonly line: (text: string) => void;
+  /** Masks the step's secrets in a text that is no part of its output. */
+  readonly redact: (text: string) => string;
 }
 
 export interface StartedStep {

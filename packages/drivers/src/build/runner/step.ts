@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
-import { type Redactor, redactorOf } from '../../runtime/activations/log-file.ts';
+import { type Redactor, redactorOf, redactText } from '../../runtime/activations/log-file.ts';
 import { gatherSecrets, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { Confinement, StartedStep } from './confinement.ts';
 import { judge, type KillReason } from './judge.ts';
@@ -51,7 +51,8 @@ export async function runStep<Grant extends RunnerGrant>(
   const log = join(paths.logs, `${step.id}.log`);
   await using output = await StepOutput.open(log, step.outputLimitBytes, line);
   const startedMs = clock.monotonicMs();
-  const started = await confinement.start({ request, grant: granted, paths, program, ...inside, signal, line });
+  const redact = (text: string): string => redactText(redactor, text);
+  const started = await confinement.start({ request, grant: granted, paths, program, ...inside, signal, line, redact });
   if (!started.ok) return started;
   const { child, exit } = started.value;
   let verdict: KillReason | null = null;

@@ -2,6 +2,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type ProjectStep, projectOf } from '@idunn/release';
+import { asClone, type ContextUse } from '../../build/dockerfile/clone.ts';
 import { placePrivate } from '../../system/files.ts';
 import { escaped, unescaped } from '../model.ts';
 import type { LoadedProject } from '../ports.ts';
@@ -20,7 +21,7 @@ import { type EngineImage, inspectImage, removeImage, runsAlike, tagImage } from
 import { entryOf, type ImageEntry, type ImageList, registryDigest } from './list.ts';
 import { builtName, heldName, repositoryOf } from './names.ts';
 import { obtainImage } from './pull.ts';
-import { asClone, needsHistory, readFacts, stagedPath, stagedSection, withDeclaredArgs } from './stage.ts';
+import { contextsOf, readFacts, stagedPath, stagedSection, withDeclaredArgs } from './stage.ts';
 
 export interface ProjectBuild extends ImageWork {
   readonly project: ProjectStep;
@@ -75,7 +76,7 @@ async function buildAll(
 ): Promise<Outcome<'done'>> {
   const { tree, project, loaded } = work;
   const ordered: OrderedBuild[] = [];
-  const repositories = new Set<string>();
+  const uses: ContextUse[] = [];
   const isLone = projectOf(project.launch)?.dockerfile !== undefined;
   for (const written of builds) {
     const section = isLone ? await withDeclaredArgs(tree, written.section, loaded.variables) : written.section;
@@ -83,12 +84,11 @@ async function buildAll(
     const facts = await readFacts(tree, build.section);
     if (work.clearsCache) await renewBases(work, facts.images);
     ordered.push({ ...withBases(loaded.model, build, facts), section: stagedSection(tree, build.section) });
-    for (const one of project.repositories)
-      if (await needsHistory(tree, build.section, facts, one)) repositories.add(one);
+    uses.push(...contextsOf(build.section, facts));
   }
   const groups = inOrder(ordered, buildsAtOnce(availableParallelism(), totalmem()));
   if (!groups.ok) return groups;
-  const clone = { tree, project, repositories: [...repositories], uploads: loaded.uploads };
+  const clone = { tree, history: project, uses, uploads: loaded.uploads };
   return asClone(clone, work.signal, async () => {
     for (const group of groups.value) {
       const built = await inPrivate(work, 'build', (directory) => buildGroup(work, directory, group, images));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { declaredArgs, factsOf, mayRead } from '../../build/dockerfile/facts.ts';
 import type { ComposeModel } from '../model.ts';
 import { buildsAtOnce, buildsOf, inOrder, type OrderedBuild, serviceFor, withBases } from './builds.ts';
-import { declaredArgs, factsOf, mayRead } from './dockerfile.ts';
 
 const facts = (text: string) => factsOf(text, undefined, new Map());
 const ordered = (model: ComposeModel, dockerfiles: Readonly<Record<string, string>>): OrderedBuild[] =>

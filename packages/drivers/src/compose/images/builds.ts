@@ -2,8 +2,8 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
 import { z } from 'zod';
+import type { DockerfileFacts } from '../../build/dockerfile/facts.ts';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
-import type { DockerfileFacts } from './dockerfile.ts';
 
 const IMAGE_CONTEXT = 'docker-image://';
 const SERVICE_CONTEXT = 'service:';

@@ -100,8 +100,9 @@ export class ContainerEngine {
   }
 
   /** Pulls a fully qualified name even if the engine has it. Returns the reason for a failure, or `null`. */
-  async pull(fromImage: string, signal: AbortSignal): Promise<string | null> {
-    const asked: Call = { method: 'POST', path: '/images/create', query: { fromImage }, signal };
+  async pull(fromImage: string, signal: AbortSignal, login: string | null = null): Promise<string | null> {
+    const headers = login === null ? {} : { 'x-registry-auth': authHeader(login) };
+    const asked: Call = { method: 'POST', path: '/images/create', query: { fromImage }, headers, signal };
     const said = await call(this.socket, asked, textOf);
     return said.ok ? (errorIn(said.value) ?? null) : said.refusal.reason;
   }
@@ -143,6 +144,12 @@ export class ContainerEngine {
     if (path !== undefined) return refused(refusal('container-path-unusable', `A container cannot be given ${path}.`));
     const security = await this.knownSecurity();
     if (!security.ok) return security;
+    const { NetworkMode, UsernsMode } = spec.HostConfig;
+    if (security.value.remap !== null && NetworkMode === 'host' && UsernsMode !== 'host') {
+      const reason = 'Under Docker’s userns-remap, a container cannot share the machine’s network.';
+      const remedy = 'Write network = "bridge" under [workload] in the binding. If the app listens, name service.port.';
+      return refused(refusal('container-engine-refused', reason, { remedy }));
+    }
     // Of the two, `no-new-privileges` matters more: an image may have setuid programs.
     const stacks = stacksApparmor(security.value) && spec.HostConfig.SecurityOpt.includes('no-new-privileges');
     const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(stacks ? ['apparmor=unconfined'] : [])];

@@ -20,7 +20,7 @@ const REMOTE = /^(?:[a-z][a-z\d+.-]*:\/\/|git@|github\.com\/)/i;
 
 const IMAGE = /^(?:docker-image:\/\/|service:)/;
 /** Newer versions of Compose hand a build to `buildx bake`, which evaluates such expressions after the judgement. */
-const TEMPLATE = /[$%]\{/;
+export const TEMPLATE = /[$%]\{/;
 const KEYS_WITH_PATHS = ['context', 'dockerfile', 'additional_contexts', 'cache_from', 'secrets'];
 
 const source: GrantRule = (value, who, trackedAt) => {

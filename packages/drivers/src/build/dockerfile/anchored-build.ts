@@ -1,0 +1,54 @@
+// Builds with Podman or with Docker's classic builder. Unlike BuildKit, both enforce limits and a list of hosts.
+import type { Outcome } from '@idunn/kernel';
+import type { DockerfileGrant } from '@idunn/release';
+import { tarOf } from '@idunn/release/tar';
+import type { BuildOrder } from './builder.ts';
+import { addContext, addDockerfile, BUILD_FILE, IGNORE_FILES } from './context.ts';
+import { type Built, engineBuild } from './engine-build.ts';
+
+export interface Anchoring extends Pick<DockerfileGrant, 'network' | 'limits'> {
+  readonly isPodman: boolean;
+  /** The container of `startAnchor`. */
+  readonly anchor: { readonly name: string; readonly pid: number };
+}
+
+const secretFile = (at: number): string => `.idunn-secret-${at}`;
+
+export function buildAnchored(
+  socket: string,
+  { order, ...anchoring }: Anchoring & { readonly order: BuildOrder },
+  signal: AbortSignal,
+  write: (text: string) => void,
+): Promise<Outcome<Built>> {
+  const { secrets, dockerfile, args } = order;
+  const context = tarOf(async (add) => {
+    await addContext(add, order, (name) => name === BUILD_FILE || IGNORE_FILES.includes(name));
+    // Podman moves these out of the context before it builds. The classic builder has no secret mounts.
+    for (const [at, value] of [...secrets.values()].entries()) await add({ name: secretFile(at), mode: 0o600 }, value);
+    await addDockerfile(add, dockerfile);
+  });
+  const files = [...secrets.keys()].map((id, at) => `id=${id},src=${secretFile(at)}`);
+  const query = {
+    ...confiningOptions(anchoring, order.network),
+    ...(files.length > 0 && { secrets: JSON.stringify(files) }),
+    buildargs: JSON.stringify(args),
+  };
+  return engineBuild(socket, context, query, signal, write);
+}
+
+/** The build parameters that enforce the network and limits. Podman ignores Docker's `networkmode`. */
+export function confiningOptions(
+  { network, limits: { memoryBytes, cpuMillis }, isPodman, anchor }: Anchoring,
+  plainNetwork: BuildOrder['network'],
+): Readonly<Record<string, string>> {
+  const held = {
+    ...(memoryBytes === null ? {} : { memory: String(memoryBytes), memswap: String(memoryBytes) }),
+    ...(cpuMillis === null ? {} : { cpuperiod: '100000', cpuquota: String(cpuMillis * 100) }),
+  };
+  if (isPodman) {
+    const joined = (Name: string, file: string) => ({ Name, Path: `/proc/${anchor.pid}/ns/${file}` });
+    const reach = network === 'host' ? { Name: 'network', Host: true } : joined('network', 'net');
+    return { ...held, nsoptions: JSON.stringify([reach, joined('pid', 'pid')]) };
+  }
+  return { ...held, networkmode: network === null || network === 'host' ? plainNetwork : `container:${anchor.name}` };
+}

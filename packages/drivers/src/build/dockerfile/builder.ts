@@ -1,0 +1,69 @@
+// Decides which builder makes a service's image.
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DockerfileGrant } from '@idunn/release';
+import type { BuildContext } from './context.ts';
+import type { Built } from './engine-build.ts';
+
+export type Builder = 'buildkit' | 'classic' | 'podman';
+
+/** A build that has passed the binding's grants, and whose base images the engine has. */
+export interface BuildOrder extends BuildContext {
+  readonly target: string;
+  /** The name that BuildKit gives the image. */
+  readonly name: string;
+  readonly dockerfile: string;
+  readonly args: Readonly<Record<string, string>>;
+  /** The values of the secret mounts, by id. */
+  readonly secrets: ReadonlyMap<string, string>;
+  /** Docker's name for the network of the commands, unless the binding lists hosts. */
+  readonly network: 'none' | 'host' | 'default';
+}
+
+/** The builder of Compose projects. Resolves to `null` if it cannot take this order, and has then done nothing. */
+export type SharedBuilder = (
+  socket: string,
+  order: BuildOrder,
+  signal: AbortSignal,
+  output: { readonly write: (text: string) => void; readonly redact: (text: string) => string },
+) => Promise<Outcome<Built> | null>;
+
+type Granted = Pick<DockerfileGrant, 'network' | 'limits'>;
+
+/** What the binding asks for and BuildKit cannot enforce, or `null`. */
+export function beyondBuildKit({ network, limits }: Granted): string | null {
+  if (limits.memoryBytes !== null || limits.cpuMillis !== null) return 'a limit of memory or CPU';
+  if (network === null || network === 'host') return null;
+  return network.preview ? 'the network of a preview' : 'a list of hosts';
+}
+
+interface BuilderFacts {
+  readonly isPodman: boolean;
+  readonly isPreview: boolean;
+}
+
+/** A preview avoids BuildKit, whose cache would outlive it. */
+export function preferredBuilder(grant: Granted, { isPodman, isPreview }: BuilderFacts): Builder {
+  if (isPodman) return 'podman';
+  return isPreview || beyondBuildKit(grant) !== null ? 'classic' : 'buildkit';
+}
+
+/** The builder for a rewritten Dockerfile. A flag that the classic builder lacks never lifts a grant (I11). */
+export function builderFor(dockerfile: string, preferred: Builder, grant: Granted): Outcome<Builder> {
+  const flag = /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(dockerfile)?.[1];
+  if (preferred !== 'classic' || flag === undefined) return ok(preferred);
+  const beyond = beyondBuildKit(grant);
+  if (beyond === null) return ok('buildkit');
+  const reason = `The Dockerfile’s ${flag} needs BuildKit, which cannot enforce ${beyond}.`;
+  return refused(refusal('limit-not-enforceable', reason, { remedy: wayToBuildKit(grant) }));
+}
+
+export const wayToBuildKit = ({ network }: Granted): string =>
+  network !== 'host' && network?.preview
+    ? 'For previews, use Podman, or a Dockerfile that Docker’s classic builder accepts.'
+    : 'For BuildKit, remove the limits under [runner.dockerfile] in the binding, and write network = "host" there.';
+
+/** Under `userns-remap`, no container can join the machine's network. It gets the bridge, as in `docker build`. */
+export function networkOf({ network }: Granted, isRemapped: boolean): BuildOrder['network'] {
+  if (network !== 'host') return 'none';
+  return isRemapped ? 'default' : 'host';
+}

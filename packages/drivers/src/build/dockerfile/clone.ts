@@ -1,0 +1,96 @@
+// Makes a staged tree look like the clone in which somebody runs `docker build` or `docker compose up`.
+import { chmod, lstat, mkdir, readdir, writeFile } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import type { Outcome } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { SourceHistory } from '@idunn/release';
+import { ignoringOf, inTree } from './context.ts';
+import { type DockerfileFacts, mayRead } from './facts.ts';
+
+const DIRECTORY_MODE = 0o755;
+/** A `.dockerignore` may exclude `.git`, and bring back some of these. */
+const GIT_PARTS = ['', '/HEAD', '/refs/heads', '/packed-refs', '/objects'];
+
+/** One context of a build. Its paths are those in the tree. */
+export interface ContextUse {
+  readonly context: string;
+  /** The Dockerfile whose own ignore file applies. */
+  readonly dockerfile: string | null;
+  readonly facts: DockerfileFacts;
+}
+
+/** Whether a build would get the `.git` of this repository from a clone, and may read it. */
+async function needsHistory(
+  tree: string,
+  { context, dockerfile, facts }: ContextUse,
+  repository: string,
+): Promise<boolean> {
+  const git = join(repository, '.git');
+  if (`${context}/`.startsWith(`${git}/`)) return true;
+  const path = relative(join('/', context), join('/', git));
+  if (path.startsWith('../') || !mayRead(facts, path)) return false;
+  // No tree has a file below `.git`.
+  const rules = await ignoringOf(tree, dockerfile ?? join(git, 'none'), context);
+  return !rules.ok || GIT_PARTS.some((part) => !rules.value.ignores(path + part));
+}
+
+async function neededRepositories({ tree, history, uses }: CloneFiles): Promise<readonly string[]> {
+  const needed = new Set<string>();
+  for (const repository of history?.repositories ?? []) {
+    // An earlier step may have left a link there, or a `.git` of its own.
+    const root = join(tree, repository);
+    if ((await inTree(tree, repository)) !== root || (await isThere(join(root, '.git')))) continue;
+    for (const use of uses) if (await needsHistory(tree, use, repository)) needed.add(repository);
+  }
+  return [...needed];
+}
+
+const isThere = async (path: string): Promise<boolean> => (await lstat(path).catch(() => null)) !== null;
+
+export interface CloneFiles {
+  readonly tree: string;
+  readonly history: SourceHistory | undefined;
+  readonly uses: readonly ContextUse[];
+  readonly uploads?: ReadonlyMap<string, Buffer>;
+}
+
+/** Runs `work` while the tree has its untracked files and its history. Neither becomes a part of the release. */
+export async function asClone<T>(
+  clone: CloneFiles,
+  signal: AbortSignal,
+  work: () => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  const { tree, history, uploads = [] } = clone;
+  const repositories = await neededRepositories(clone);
+  const added = repositories.map((repository) => join(tree, repository, '.git'));
+  try {
+    for (const [path, content] of uploads) {
+      const file = join(tree, path);
+      if (!file.startsWith(`${tree}/`) || (await isThere(file))) continue;
+      added.push((await mkdir(dirname(file), { recursive: true })) ?? file);
+      await writeFile(file, content, { flag: 'wx' });
+      await chmod(file, 0o644);
+    }
+    const written = repositories.length === 0 ? null : await history?.addHistory(repositories, signal);
+    if (written?.ok === false) return written;
+    await openDirectories(tree);
+    return await work();
+  } finally {
+    for (const path of added) await removeTree(path);
+  }
+}
+
+/** `COPY` keeps modes, so a directory that the daemon's umask has closed would be closed to the image's user. */
+async function openDirectories(tree: string): Promise<void> {
+  const open = async (directory: string): Promise<void> => {
+    for (const entry of await readdir(directory, { withFileTypes: true })) {
+      if (!entry.isDirectory()) continue;
+      const path = join(directory, entry.name);
+      if (((await lstat(path)).mode & 0o7777) !== DIRECTORY_MODE) await chmod(path, DIRECTORY_MODE);
+      await open(path);
+    }
+  };
+  // The stage's own directory above it stays closed.
+  await chmod(tree, DIRECTORY_MODE);
+  await open(tree);
+}
