@@ -28,6 +28,12 @@ const request = z.looseObject({
 const drafts = z.object({ recipe: draft, binding: draft });
 /** In place of drafts: an image to look up, for a binding that is yet to be written. */
 const lookUp = z.object({ image: z.string() });
+/** In place of a fleet and drafts: the files of a project that Compose is to read. */
+const project = z.object({
+  name: z.string(),
+  files: z.array(z.string()),
+  texts: z.array(z.object({ path: z.string(), text: z.string() })),
+});
 
 const account: DirectoryOwner = { root: process.geteuid?.() === 0, home: homedir(), environment: process.env };
 
@@ -35,7 +41,13 @@ const account: DirectoryOwner = { root: process.geteuid?.() === 0, home: homedir
 const ANY_AUTHORITY = { directory: '', contact: null, caFile: null };
 
 async function check(): Promise<object> {
-  const { fleet, ...asked } = request.parse(JSON.parse(await text(process.stdin)));
+  const input = z.looseObject({}).parse(JSON.parse(await text(process.stdin)));
+  if ('project' in input) {
+    const { readProjectTexts } = await import('@idunn/drivers/compose');
+    const machine = { configFile: dockerConfigOf(account), path: account.environment['PATH'] ?? '' };
+    return readProjectTexts(project.parse(input['project']), machine);
+  }
+  const { fleet, ...asked } = request.parse(input);
   const around = fleet.text === null ? await written(fleet.directory) : drafted(fleet.directory, fleet.text);
   if ('image' in asked) {
     const access = { ...machineAccess('id' in around ? around : {}, account), signal: new AbortController().signal };

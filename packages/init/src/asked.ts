@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
+import { selectsDevelopment } from './declared/development.ts';
 import { isSetting } from './declared/documents.ts';
 import { ENV_EXAMPLES } from './declared/files.ts';
-import { declaredOf, deploymentOf } from './declared/index.ts';
+import { declaredOf, deploymentOf, isComplete } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';
 import { evidence, type Facts, isTracked, placeOf, sources, textOf } from './facts.ts';
 import { ownPrefix, purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
@@ -15,6 +16,7 @@ import {
   type Variable,
   type Wishes,
 } from './model.ts';
+import { isVariableName } from './names.ts';
 import { login, loginPartOf } from './postgres/logins.ts';
 
 /** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
@@ -35,6 +37,7 @@ const OWN_ADDRESS =
 /** Such a path is part of a URL, and not of a disk. */
 const OF_A_URL =
   /(?:(?:API|URL|PATH|ROUTE)_?PREFIX|(?:BASE|STATIC|MEDIA|API)_?URL|(?:CONTEXT|SUB|URL)_?PATH|URL_ROOT)$/;
+export const IS_PATH = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/;
 const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1|(?:\w+\.)?example\.\w+)(?::\d+)?(\/?)$/;
 /** For each way to turn development on, the opposite in the same spelling. */
 const OFF: Readonly<Record<string, string>> = {
@@ -49,18 +52,9 @@ const OFF: Readonly<Record<string, string>> = {
   dev: 'prod',
   DEV: 'PROD',
 };
-const SWITCH = /^(?:DEBUG|DEV|DEVELOPMENT)(?:_MODE)?$/;
-/** Not so `PAYPAL_MODE`, which chooses an account. */
-const MODE = /^(?:(?:NODE|RAILS|RACK|GO|RUN|SERVER|DEPLOY|ASPNETCORE)_)?(?:ENV|ENVIRONMENT|MODE|STAGE|CONFIG)$/;
 const FOR_DEVELOPMENT =
   /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
-
-/** Also in a comment. */
-const FIRST_ADMIN =
-  /(?<=^[# \t-]*)(?!PG|SHOW_|KEYCLOAK|GF_|DB_|SMTP)\w*(?:ADMIN|USER)_(?:USER|NAME|EMAIL|PASS)(?:NAME|WORD)?(?=[=:])/gm;
-/** How many variables one doubt names. */
-const LISTED = 12;
 
 /** A server's URL usually has a password in it. */
 export const holdsSecret = (name: string): boolean =>
@@ -78,26 +72,27 @@ export const generatedSecret = (name: string, why: string): Variable => ({
 /** The values that the deployment files give to a server, for a build without a container. */
 export const carriedVariables = (facts: Facts, stores: readonly Store[]): readonly Variable[] =>
   declaredOf(facts).variables.flatMap(({ name, value, isSecret, where }) => {
-    if (value === null || isSecret || !/^[A-Za-z_]\w*$/.test(name)) return [];
+    if (value === null || isSecret || !isVariableName(name)) return [];
     // A path or a local server of the earlier machine does not hold here.
-    const isPath = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/.test(value);
     const isThere =
       (OF_A_URL.test(name) && value.startsWith('/')) ||
       isTracked(facts, posix.normalize(value)) ||
       stores.some(({ mount }) => mount && value.includes(mount));
     const isLocal = /\$|:\/\/[^.]*(?:\/|$)/.test(value) && !LOCAL.test(value);
-    return (isPath ? !isThere : isLocal) ? [] : { name, value, why: `as in ${where}` };
+    return (IS_PATH.test(value) ? !isThere : isLocal) ? [] : { name, value, why: `as in ${where}` };
   });
 
 /**
  * Settles the variables that are left: keys are generated, development is turned off, and what only the operator knows
- * is asked for. `preset` holds the values that an image has by itself.
+ * is asked for. An image, and an app with a complete declaration, only get a question for each. `preset` holds the
+ * values that an image has by itself, and `keys` the variables that its framework signs with.
  */
 export function withAskedVariables(
   facts: Facts,
   proposal: Proposal,
   { domains: [domain] = [] }: Wishes,
   preset: ReadonlyMap<string, Stated<string>> = new Map(),
+  keys: readonly string[] = [],
 ): Proposal {
   const own = ownPrefix(facts);
   const variables = new Map(proposal.variables.map((one) => [one.name, one]));
@@ -106,13 +101,26 @@ export function withAskedVariables(
   // Many programs load a committed .env by themselves.
   const committed = parseEnv(textOf(facts, '.env') ?? '');
   const declared = declaredOf(facts).variables;
-  for (const { name, where } of fixedKeys(facts)) {
-    if (name === null || variables.has(name)) continue;
-    variables.set(name, generatedSecret(name, `it replaces the key in ${where}`));
-    guesses.push(declaredFact(`${name} gets a random value once, as a secret`, `${where} holds a public key`));
-  }
-  const read = [...readVariables(facts), ...keysBesideCode(facts)];
+  const stated = deploymentOf(facts).server?.service?.environment;
+  const onlyAsks = proposal.image !== undefined || isComplete(facts);
+  const questions: Doubt[] = [];
+  const question = (name: string, why: string, value: string, isUnsafe: boolean): void => {
+    const remedy = `If so, run idunn env set ${proposal.target} ${name}${value ? `=${value}` : ' --secret'}.`;
+    questions.push({
+      what: `does it need your own ${name}? ${why}`,
+      remedy,
+      about: { variable: name },
+      ...(isUnsafe && { isUnsafe }),
+    });
+  };
+  const fixed = fixedKeys(facts).flatMap(({ name, where }) => (name === null ? [] : { name, where }));
+  const signing = [...fixed, ...keysBesideCode(facts), ...keys.map((name) => ({ name, where: 'its framework' }))];
+  const read: readonly ReadVariable[] = [
+    ...readVariables(facts),
+    ...signing.map((one) => ({ ...one, fallback: null, purpose: 'secret' as const })),
+  ];
   for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
+    if (proposal.image && (variables.has(name) || asked.has(name) || stated?.has(name))) continue;
     const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
     const { value: given, isSecret: isStored = false } = variables.get(name) ?? {};
     if (isStored || typeof given === 'object' || given?.includes('{') === true) continue;
@@ -132,26 +140,34 @@ export function withAskedVariables(
     const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (shown ?? '')) : null;
     const origin = value === '' ? inFile?.where : where;
     const set = (variable: Variable, what: string): void => {
+      if (onlyAsks) return question(name, variable.why, variable.isSecret ? '' : 'VALUE', variable.isGuess !== true);
       variables.set(name, variable);
       asked.delete(name);
       guesses.push({ ...declaredFact(what, variable.why), ...(variable.isGuess === true && { kind: 'suspected' }) });
     };
     const ask = (why: AskedVariable['why']): void => {
+      if (onlyAsks && !stated?.has(name)) return question(name, why, isSecret ? '' : 'VALUE', isSecret && value !== '');
       variables.delete(name);
       asked.set(name, { name, why, isSecret: isSecret || holdsSecret(name) });
     };
-    const part = proposal.postgres && (inFile?.isRequired || inFile?.value) ? loginPartOf(bare) : null;
+    const part =
+      proposal.postgres && !proposal.image && (inFile?.isRequired || inFile?.value) ? loginPartOf(bare) : null;
     // The author ships a login for another service. A new secret would not match its id.
     const id = name.replace(/_(?:SECRET|KEY)$/, '_ID');
     const isShipped = where === inCode?.where && read.some((one) => one.name === id && id !== name && one.fallback);
     if (part !== null && part !== 'url') {
       variables.set(name, login(name, part, `named in ${inFile?.where}`));
+    } else if (stated?.has(name)) {
+      if (given === undefined && inFile?.isRequired === true) ask(`${inFile.where} requires it`);
     } else if (
       inFile?.isGenerated === true ||
+      signing.some((one) => one.name === name) ||
       (SIGNING_KEY.test(bare) && !(bare.endsWith('SALT') && isSetting(name, value)))
     ) {
       set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
-    } else if ((/^dev/i.test(value) ? MODE : SWITCH).test(bare) && Object.hasOwn(OFF, value)) {
+    } else if (selectsDevelopment(bare, value) && Object.hasOwn(OFF, value)) {
+      // A declared line stays, and gets a question of its own.
+      if (preset.has(name) || inFile?.value === value) continue;
       set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
     } else if (local !== null && domain !== undefined) {
       const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
@@ -170,18 +186,20 @@ export function withAskedVariables(
   const carried = [...variables.values()].filter(({ why }) => why.startsWith('as in '));
   for (const [why, same] of Map.groupBy(carried, (one) => one.why))
     guesses.push(declaredFact(`it is given ${same.map(({ name }) => name).join(', ')}`, why));
+  const unset = questions.flatMap(({ isUnsafe, about }) => (isUnsafe ? about?.variable : [])).join(', ');
   return {
+    ...(unset && { untried: `it may run with the repository’s own ${unset}` }),
     ...proposal,
     variables: [...variables.values()],
     asked: [...asked.values()].filter(({ name }) => !variables.has(name)),
     open: proposal.open.filter((one) => !isSettled(one)),
     guesses,
-    doubts: [...unsafe(facts, proposal), ...proposal.doubts, ...optional(facts, isSettled)],
+    doubts: [...unsafe(facts, proposal), ...questions, ...proposal.doubts],
   };
 }
 
 /** The keys that an entry script or Phoenix's settings name. Without one, they may fall back to a public key. */
-const keysBesideCode = (facts: Facts): readonly ReadVariable[] =>
+const keysBesideCode = (facts: Facts): readonly Pick<ReadVariable, 'name' | 'where'>[] =>
   [
     ...facts.texts
       .filter(({ path }) => /^(?:docker\/)?[\w-]*entrypoint[\w.-]*$/.test(path))
@@ -189,28 +207,7 @@ const keysBesideCode = (facts: Facts): readonly ReadVariable[] =>
     ...facts.tracked
       .filter((path) => /^lib\/\w+_web\/endpoint\.ex$/.test(path))
       .map((where) => ({ name: 'SECRET_KEY_BASE', where })),
-  ].flatMap((one) => (SIGNING_KEY.test(one.name) ? { ...one, fallback: null, purpose: 'secret' } : []));
-
-/** What the operator may want to give: the first account, and the example of a file of variables. */
-function optional(facts: Facts, isSettled: (variable: { readonly name: string }) => boolean): readonly Doubt[] {
-  const { files, platform } = deploymentOf(facts);
-  const open = (names: readonly string[]): string =>
-    [...new Set(names)]
-      .filter((name) => !isSettled({ name }))
-      .slice(0, LISTED)
-      .join(', ');
-  const admin = open(files.flatMap(({ file }) => textOf(facts, file)?.match(FIRST_ADMIN) ?? []));
-  const reader = files.find(({ hasEnvFile }) => hasEnvFile === true);
-  const example = files.find(({ file }) => ENV_EXAMPLES.test(file));
-  const listed = open(example?.variables?.map(({ name }) => name) ?? []);
-  const empty = open(platform?.variables?.flatMap(({ name, written }) => (written === null ? name : [])) ?? []);
-  return [
-    empty && platform?.laptop === undefined && `${platform?.file} names ${empty} without a value`,
-    admin && `its first account may need ${admin}`,
-    reader &&
-      `the env_file of ${reader.file} is not read${listed && `; ${example?.file} lists, for example, ${listed}`}`,
-  ].flatMap((what) => (what ? { what, remedy: 'Give those that you need with idunn env set.' } : []));
-}
+  ].filter(({ name }) => SIGNING_KEY.test(name));
 
 /** The signing keys that the code holds as literals, each with the variable that replaces it, if there is one. */
 function fixedKeys(facts: Facts): readonly { readonly name: string | null; readonly where: string }[] {
@@ -229,11 +226,12 @@ function fixedKeys(facts: Facts): readonly { readonly name: string | null; reado
 }
 
 /** What is unsafe, and no variable can change. */
-function unsafe(facts: Facts, { service, args, doubts }: Proposal): readonly Doubt[] {
+function unsafe(facts: Facts, { service, args, doubts, image }: Proposal): readonly Doubt[] {
   const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
     .filter((word) => typeof word === 'string')
     .join(' ');
-  const server = doubts.some(({ what }) => what.includes('for development')) ? null : FOR_DEVELOPMENT.exec(start);
+  const server =
+    image || doubts.some(({ what }) => what.includes('for development')) ? null : FOR_DEVELOPMENT.exec(start);
   const debugs = evidence(
     sources(facts).filter(({ path }) => path === service.path),
     DEBUGGER,

@@ -70,6 +70,8 @@ export interface Facts {
   readonly compose?: {
     readonly chosen: readonly string[];
     readonly texts: readonly (SourceText & { readonly isTracked: boolean })[];
+    /** What `docker compose config` printed for the project that begins with `file`. */
+    readonly model?: { readonly file: string; readonly text: string };
   };
   /** The paths of the code that the start command reaches, once that is known. */
   readonly reached?: ReadonlySet<string>;

@@ -16,8 +16,6 @@ interface ImageChoices extends Pick<ImageService, 'image' | 'registryUser'> {
   readonly tcp?: boolean;
 }
 
-export const nameOfImage = (image: string): string => /([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(image)?.[1] ?? '';
-
 /** `facts` is `null` for an image that could not be read yet, which is taken for a web app with data. */
 export function imageServiceOf(
   facts: ImageSummary | null,

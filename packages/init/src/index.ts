@@ -3,7 +3,9 @@ export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';
 export { proposeAlone } from './compose/alone.ts';
 export { type ComposeRequest } from './compose/files.ts';
+export { isPlainValue } from './compose/interpolate.ts';
 export { proposeWithParts } from './compose/translate.ts';
+export { composeSources } from './declared/index.ts';
 export { newDeployKey } from './deploy-key.ts';
 export { readEngine } from './dockerfile/read-engine.ts';
 export { type Facts } from './facts.ts';
@@ -12,8 +14,8 @@ export { purposeOf, type ReadVariable, readVariables } from './guess/environment
 export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
 export { NO_START } from './guess/start.ts';
-export { type ImageSummary, imageServiceOf, nameOfImage } from './image-service.ts';
-export { storesIn, withKeptStores } from './kept-stores.ts';
+export { type ImageSummary, imageServiceOf } from './image-service.ts';
+export { storesIn, withKeptStores, withKeptVariables } from './kept-stores.ts';
 export type { ProposedLaunch, ProposedWiring } from './model.ts';
 export {
   type AnyProposal,
@@ -28,6 +30,7 @@ export {
   type Variable,
   type Wishes,
 } from './model.ts';
+export { nameOfImage } from './names.ts';
 export { namesServer } from './postgres/database.ts';
 export {
   besideProject,
@@ -50,7 +53,6 @@ export {
   websiteChoices,
 } from './project/ports.ts';
 export {
-  isPlainValue,
   isStorable,
   type ProjectVariables,
   placeEnvFiles,

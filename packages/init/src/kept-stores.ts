@@ -1,18 +1,23 @@
-import { type AnyProposal, declaredFact, type Store } from './model.ts';
+import { generatedSecret } from './asked.ts';
+import { type AnyProposal, declaredFact, type Store, type Variable } from './model.ts';
 import { isWithin } from './paths.ts';
-import { sectionsOf } from './write/sections.ts';
+import { sectionsOf, valueAt, valueIn } from './write/sections.ts';
 
-/** The SQLite and file stores of a recipe. None if it is no TOML. */
-export function storesIn(recipe: string): readonly Store[] {
+/** None if the text is no TOML. */
+function sectionsIn(text: string): ReturnType<typeof sectionsOf> {
   try {
-    return sectionsOf(recipe)
-      .filter(({ name }) => name.startsWith('state.store#'))
-      .map(({ entries }) => Object.fromEntries(entries.map(({ key, value }) => [key, value])) as unknown as Store)
-      .filter(({ path }) => typeof path === 'string');
+    return sectionsOf(text);
   } catch {
     return [];
   }
 }
+
+/** The SQLite and file stores of a recipe. */
+export const storesIn = (recipe: string): readonly Store[] =>
+  sectionsIn(recipe)
+    .filter(({ name }) => name.startsWith('state.store#'))
+    .map(({ entries }) => Object.fromEntries(entries.map(({ key, value }) => [key, value])) as unknown as Store)
+    .filter(({ path }) => typeof path === 'string');
 
 /** A proposal that would lay out stores with data anew keeps them as they are, or the app would start empty. */
 export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): AnyProposal {
@@ -21,7 +26,10 @@ export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): A
     old.id === store.id
       ? old.path !== store.path || old.mount !== store.mount
       : isWithin(old.mount ?? '', store.mount) || isWithin(store.mount ?? '', old.mount);
-  if (!kept.some((old) => proposal.stores.some((store) => replaces(old, store)))) return proposal;
+  if (!kept.some((old) => proposal.stores.some((store) => replaces(old, store)))) {
+    const dropped = kept.filter((old) => proposal.image && proposal.stores.every(({ id }) => id !== old.id));
+    return dropped.length === 0 ? proposal : { ...proposal, stores: [...dropped, ...proposal.stores] };
+  }
   const places = proposal.stores.map(({ path, mount = path }) => ` ${mount}`);
   const others = proposal.guesses.filter(
     ({ what }) => !(what.includes('kept') && places.some((one) => what.includes(one))),
@@ -32,5 +40,27 @@ export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): A
     // The binding's own lines lead to the kept stores.
     variables: proposal.variables.filter(({ value }) => !JSON.stringify(value).includes('state-path:')),
     guesses: [...others, declaredFact('its stores stay as they are', 'they hold data')],
+  };
+}
+
+/** An earlier `init` took keys and places from an image's code. Without them, the app would use its defaults. */
+export function withKeptVariables(proposal: AnyProposal, binding: string): AnyProposal {
+  if (proposal.kind !== 'dockerfile') return proposal;
+  const sections = sectionsIn(binding);
+  const ids = [...proposal.stores, proposal.postgres ?? []].flat().map(({ id }) => id);
+  const why = 'as in the earlier binding';
+  const kept = (sections.find(({ name }) => name === 'environment')?.entries ?? [])
+    .filter(({ key }) => proposal.variables.every(({ name }) => name !== key))
+    .flatMap(({ key: name, value: written }): Variable | [] => {
+      if (valueIn(sections, `secret.${name}`, 'generate') === true) return generatedSecret(name, why);
+      const value = typeof written === 'string' ? written : `{${String(valueAt(written, ['slot']))}}`;
+      return value.includes('{state-') && ids.some((id) => value.includes(`:${id}}`)) ? { name, value, why } : [];
+    });
+  const isOpen = (name?: string): boolean => kept.every((one) => one.name !== name);
+  return {
+    ...proposal,
+    variables: [...proposal.variables, ...kept],
+    asked: (proposal.asked ?? []).filter(({ name }) => isOpen(name)),
+    doubts: proposal.doubts.filter(({ about }) => isOpen(about?.variable)),
   };
 }

@@ -33,8 +33,16 @@ export interface Doubt {
   readonly isUnsafe?: true;
   /** Until it is settled, the app or one of its parts is unlikely to work. */
   readonly isBlocking?: true;
-  /** For code that settles it, and not shown: a server by its title, or the file with services or a mount left out. */
-  readonly about?: { readonly server?: string; readonly servicesOf?: string; readonly mountOf?: string };
+  /** For code, and not shown. */
+  readonly about?: {
+    /** A server's title. */
+    readonly server?: string;
+    readonly variable?: string;
+    /** The file whose translation settles it. */
+    readonly servicesOf?: string;
+    /** Compose would run what the translation lacks. */
+    readonly isLeftOut?: true;
+  };
 }
 
 /** A variable whose value only the operator knows. */
@@ -156,6 +164,8 @@ export interface ProposedWiring {
   readonly recipe?: string;
   /** The machine's port at which it was reached so far. */
   readonly published?: number | undefined;
+  /** The compose files, if they do not translate whole. */
+  readonly partlyTranslated?: readonly string[];
   /** `null`: it has no port. */
   readonly route?: 'http' | 'tcp' | null;
   readonly servers?: readonly ProposedServer['wanted'][];
@@ -266,3 +276,5 @@ export interface Wishes {
   /** The arguments after `--`. */
   readonly start: readonly string[];
 }
+
+export const NO_WISHES: Wishes = { target: null, health: null, tcp: false, stores: [], embedded: false, start: [] };

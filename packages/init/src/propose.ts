@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { DEFAULT_HOME } from '@idunn/kernel';
 import { type Answer, answered } from '@idunn/schemas/answer';
 import { carriedVariables, withAskedVariables } from './asked.ts';
@@ -21,7 +22,7 @@ import { withoutCommand } from './guess/shell-line.ts';
 import { CORRECT, findStart } from './guess/start.ts';
 import { type Started } from './guess/started.ts';
 import { storeNamedBy } from './guess/state.ts';
-import { isDatabaseDoubt, offeredVolumes, serverDoubts, sqliteSign } from './guess/state-signs.ts';
+import { isDatabaseDoubt, serverDoubts, sqliteSign } from './guess/state-signs.ts';
 import { guessSite } from './guess/static.ts';
 import { uploadScratch, withUploads } from './guess/uploads.ts';
 import { withWholeWorkspace } from './guess/whole-workspace.ts';
@@ -38,10 +39,11 @@ import {
   type Variable,
   type Wishes,
 } from './model.ts';
+import { idOf } from './names.ts';
 import { isWithin } from './paths.ts';
 import { decidePostgres, isLoginOf, withDatabase } from './postgres/database.ts';
 import { stackOf } from './stacks/index.ts';
-import { declaredDatabases, storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
+import { storesOf, unkept, withVolumes, withWholeDirectories } from './stores.ts';
 
 /** Proposes the image of the repository's Dockerfile, or else a build by its stack. */
 export function proposeAny(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
@@ -91,7 +93,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
-  const variables = [...readVariables(running), ...declaredDatabases(running), ...usuallyRead(launch)];
+  const variables = [...readVariables(running), ...usuallyRead(launch)];
   const health = healthOf(running, settings, wishes);
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
@@ -131,11 +133,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const { stores, ...rest } =
     isGuessed && !usesSdk ? unkept(running, used, settings, isAsItIs) : { stores: used, guesses: [], doubts: [] };
   guesses.push(...rest.guesses);
-  doubts.push(
-    ...serverDoubts(running, used, postgres !== null, doubts),
-    ...rest.doubts,
-    ...(isGuessed ? offeredVolumes(facts) : []),
-  );
+  doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...rest.doubts);
   const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
   const home = wishes.asItIs === true || all.some(({ name }) => name === 'HOME') ? [] : [HOME];
   // A Procfile or a framework implies that the program reads PORT.
@@ -169,8 +167,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(migrates.guess);
   const mayLoseData = isGuessed && used.length === 0 && postgres === null && sqliteSign(running) !== null;
-  const untried =
-    isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : health.untried;
+  const untried = isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : undefined;
   const proposal: Proposal = {
     ...launch,
     service: {
@@ -226,23 +223,18 @@ function frameworkSettings(facts: Facts, { language }: Started, wishes: Wishes):
 }
 
 export function targetName(name: string, { repository, prefix }: Facts): string {
-  const from = [name.replace(/^@[^/]*\//, ''), `${repository}/${prefix}`.replace(/\/+$/, '').split('/').at(-1) ?? ''];
-  const names = from.map((one) =>
-    one
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9]+/g, '-')
-      .replaceAll(/^-+|-+$/g, '')
-      .slice(0, 63),
-  );
+  const names = [
+    name.startsWith('@') ? posix.basename(name) : name,
+    posix.basename(posix.join(repository, prefix)),
+  ].map(idOf);
   return names.find((one) => one !== '' && one !== 'main' && one !== 'app') ?? 'app';
 }
 
 function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) return ACCEPTS_CONNECTIONS;
-  const named = namedHealth(wishes, declaredOf(facts).healthPath, known, carriedVariables(facts, []));
+  const named = namedHealth(wishes, declaredOf(facts).healthPath, known);
   const answers = (at: string): string => `Idunn checks its health at ${at}`;
-  const untried = named?.untried;
-  const said = named && (untried ? suspicion : declaredFact)(answers(named.value.path), untried ?? named.because);
+  const said = named && declaredFact(answers(named.value.path), named.because);
   const imports = embedsWorkload(facts);
   const embedded = wishes.embedded ? 'you said --embedded' : imports && `${imports} imports @idunn/workload`;
   if (embedded !== null) {
@@ -257,9 +249,8 @@ function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishe
       said ?? declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH),
       ...(host ? [declaredFact(`probes use the host name ${host}`, `${where} allows no other host`)] : []),
     ],
-    ...(untried !== undefined && { untried }),
   };
 }
 
-type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[]; readonly untried?: string };
+type HealthGuess = { readonly value: ProposedHealth; readonly guesses: readonly Guess[] };
 const NO_PATH = 'no health path was found; --health names one';

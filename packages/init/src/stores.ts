@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
-import { SETTINGS_FILE, USUAL_VOLUME } from './declared/files.ts';
-import { declaredOf, LOGS } from './declared/index.ts';
-import { evidence, type Facts, sources } from './facts.ts';
+import { LOGS, SETTINGS_FILE, USUAL_VOLUME } from './declared/files.ts';
+import { declaredOf } from './declared/index.ts';
+import { type Facts } from './facts.ts';
 import type { MergedSettings } from './frameworks/index.ts';
 import { keptFact, withStore } from './frameworks/settings-state.ts';
-import { purposeOf, type ReadVariable, readVariables } from './guess/environment.ts';
+import { type ReadVariable } from './guess/environment.ts';
 import { existingData, fileOf, type GuessedState, guessStores, holdsFiles, inTree } from './guess/state.ts';
 import { DECLARE, sqliteSign, uploadDoubts } from './guess/state-signs.ts';
 import { type Guess, type Proposal, type Store, suspicion, type Variable } from './model.ts';
@@ -27,11 +27,8 @@ export function storesOf(
   );
   const guessed = guessStores(facts, variables, target, postgres !== null);
   const databases = variables.filter(({ purpose }) => purpose === 'state-path');
-  const isOpen = declaredDatabases(facts).length > 0;
   const hasDatabase =
-    knowsState ||
-    declared.some(({ kind }) => kind === 'sqlite') ||
-    (declared.length > 0 && databases.length === 0 && !isOpen);
+    knowsState || declared.some(({ kind }) => kind === 'sqlite') || (declared.length > 0 && databases.length === 0);
   const state = { stores: [...declared], guesses: [] as Guess[] };
   for (const store of guessed) {
     const isTaken = declared.some(({ id, path }) => id === store.id || path === store.path);
@@ -46,15 +43,6 @@ export function storesOf(
   }
   return state;
 }
-
-/** A library for settings hides the read of a declared variable. Its default in the code shows that SQLite will do. */
-export const declaredDatabases = (facts: Facts): readonly ReadVariable[] =>
-  declaredOf(facts).variables.flatMap(({ name, value }) => {
-    if (value !== null || purposeOf(name) !== 'state-url' || readVariables(facts).some((one) => one.name === name))
-      return [];
-    const found = evidence(sources(facts), new RegExp(`\\b${name}\\b.*["'](sqlite[+\\w]*:[^"'\\n]*)`));
-    return found === null ? [] : { name, where: found.where, fallback: found.match[1] ?? null, purpose: 'state-url' };
-  });
 
 /**
  * Adds the volumes of the app's deployment files, for a build without a container. One outside the app's directory

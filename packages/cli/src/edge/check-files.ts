@@ -27,6 +27,13 @@ export const lookUpImage = ({
 }: Pick<CheckRequest, 'fleet'> & { readonly image: string }): Promise<Answer<ImageSummary>> =>
   ask({ fleet: { directory, text: toml }, image });
 
+/** Lets this machine's Docker Compose read the texts, in a sandbox that has no other file of the repository. */
+export const readByCompose = (project: {
+  readonly name: string;
+  readonly files: readonly string[];
+  readonly texts: readonly { readonly path: string; readonly text: string }[];
+}): Promise<{ readonly model: string | null; readonly isInvalid: boolean }> => ask({ project });
+
 async function ask<T>(request: object): Promise<T> {
   const program = fileURLToPath(import.meta.resolve('@idunn/daemon/check-files'));
   const child = spawn(process.execPath, [...process.execArgv, program], { stdio: ['pipe', 'pipe', 'inherit'] });

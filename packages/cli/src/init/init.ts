@@ -13,6 +13,7 @@ import {
   type Store,
   type Wishes,
   withKeptStores,
+  withKeptVariables,
   withTools,
 } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
@@ -28,6 +29,7 @@ import { printJson, printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
 import { setUpFleet } from '../setup/target-users.ts';
 import { clusterChoicesIn, decidedIn, targetIn, textAt } from './again.ts';
+import { withComposeModel } from './compose-plugin.ts';
 import { checkNamesFree, FIRST_OPEN_PORT, loopbackDoubt, movedDoubt, withAuthority } from './domains.ts';
 import { bindingFileOf } from './drafts.ts';
 import { storesWithData } from './proposed.ts';
@@ -110,10 +112,16 @@ async function initialise(
   const groups = await groupsOfDaemon(site);
   const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
   const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
-  const [all, wishes] = [{ ...facts, ...groups, ...engine }, wishesOf(words, options)];
+  const read = await withComposeModel({ ...facts, ...groups, ...engine });
+  const [all, wishes] = [read.facts, wishesOf(words, options)];
   const whole = await proposeOrAsk(environment, all, wishes);
   if (!whole.ok) return whole;
   const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...whole.value };
+  // An app that has been built from this repository must not turn into its file's ready image unasked.
+  if (wiring?.ready && tree.recipe !== null && given.builder === undefined && given.compose === undefined) {
+    const builder = tree.recipe.includes('[[artifact]]') ? 'stack' : 'dockerfile';
+    return initialise(environment, tree, words, { ...given, builder });
+  }
   // No recipe tells a second run the name of a ready image's binding.
   if (wiring?.ready && options.target === undefined) return initialise(environment, tree, words, { ...given, target });
   const isBound = async (name: string) => known.ok && (await exists(bindingFileOf(known.value.directory, name)));
@@ -123,7 +131,9 @@ async function initialise(
   const proposed = staysAlone ? proposeAny(all, wishes) : whole;
   if (!proposed.ok) return proposed;
   const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
-  const proposal = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
+  const stored = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
+  const binding = known.ok ? await textAt(bindingFileOf(known.value.directory, target)) : null;
+  const proposal = withKeptVariables(stored, binding ?? '');
   const { domain: domains = [] } = options;
   const published = wiring?.published ?? 0;
   const bindings = known.ok && published >= FIRST_OPEN_PORT && join(known.value.directory, 'bindings');
@@ -144,10 +154,11 @@ async function initialise(
   const flags = Object.entries({ ...given, start: words[0] }).flatMap(([name, one]) => (one === undefined ? [] : name));
   const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again, flags } as const;
   const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
-  const doubts = [...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
+  const doubts = [...read.doubts, ...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
   if (published > 0 && published !== placed.port && domains.length === 0 && options.port === undefined)
     doubts.push(movedDoubt(published, placed.port));
-  return writeProposal(environment, { ...proposal, doubts }, place, options.print === true);
+  const guesses = [...read.guesses, ...proposal.guesses];
+  return writeProposal(environment, { ...proposal, guesses, doubts }, place, options.print === true);
 }
 
 /** The target's name and the decisions in its binding, if `init` ran before. */

@@ -15,7 +15,7 @@ export async function nextCommands(
   drafts: readonly [PartDraft, ...PartDraft[]],
   lacksSecrets: boolean,
   servers: ServersToAdd,
-): Promise<Pick<InitReport, 'next' | 'postgres'>> {
+): Promise<Pick<InitReport, 'next' | 'postgres' | 'asWritten'>> {
   const [{ proposal, wiring, recipe }] = drafts;
   const paths = changed.map(({ path }) => path);
   const [{ target }, push] = [proposal, fleet.push === true && drafts.some((one) => one.recipe !== null)];
@@ -46,13 +46,15 @@ export async function nextCommands(
     servers.needsSetup ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];
-  if (!needsServer) return { next };
+  const files = wiring?.partlyTranslated?.flatMap((file) => ['--compose', file]);
+  const other = files && { asWritten: `${idunn} up ${target} ${shellLine(files)}` };
+  if (!needsServer) return { next, ...other };
   const postgres = {
     hosted: `${idunn} secret set ${target} postgres`,
     existingData: `${idunn} restore ${target} --from ${target}.dump`,
     unmanaged: `${idunn} init --no-postgres --overwrite`,
   };
-  return { next, postgres };
+  return { next, postgres, ...other };
 }
 
 async function daemonAnswers(environment: Environment, fleet: string): Promise<boolean> {

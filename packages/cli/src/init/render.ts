@@ -34,6 +34,8 @@ export interface InitReport {
   /** With `--host`: all paths but the recipe's are the server's. */
   readonly onServer?: true;
   readonly next: readonly string[];
+  /** For a compose file that does not translate whole: the command that runs it as it is written. */
+  readonly asWritten?: string;
   /** With a PostgreSQL store: the commands for the cases that `next` does not cover. */
   readonly postgres?: { readonly hosted: string; readonly existingData: string; readonly unmanaged: string };
 }
@@ -52,6 +54,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
   const placeOf = (path: string): string =>
     report.onServer && !path.includes(dirname(RECIPE)) ? ' on the server' : '';
   return [
+    ...renderAsWritten(report, style),
     ...(written
       ? files.map(
           ({ path }) =>
@@ -90,6 +93,18 @@ export function renderInit(report: InitReport, style: Style): string[] {
     style.bold('Next'),
     ...next.map((words) => `  ${words}`),
     ...renderDatabase(report, style),
+  ];
+}
+
+function renderAsWritten({ asWritten, written, target }: InitReport, style: Style): string[] {
+  if (asWritten === undefined) return [];
+  return [
+    style.bold(
+      'This project does not translate whole. idunn up runs it as it is written, with Docker and without init:',
+    ),
+    `  ${asWritten}`,
+    ...(written ? [`  Before that, undo this init: run idunn remove ${target}, and delete ${dirname(RECIPE)}.`] : []),
+    '',
   ];
 }
 

@@ -1,87 +1,102 @@
-// The last check of a translation: it compares the result with the files, whichever guesses led to it.
+// Compares the services of a translation with those of its files, and names each difference.
 import { posix } from 'node:path';
 import { ignoring } from '@idunn/kernel/dockerfile';
 import { COMPOSE_FILES } from '../declared/files.ts';
+import { usedDockerfile } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
-import { type Doubt, type Proposal, suspicion } from '../model.ts';
-import { isWithin } from '../paths.ts';
-import type { OwnApp } from './clients.ts';
+import { type Doubt } from '../model.ts';
+import { type ComposeServer, type OwnApp } from './clients.ts';
 import { composeReader, envFilesIn } from './files.ts';
-import { gap } from './gaps.ts';
+import { gap, keyGaps, leftOut, portGaps } from './gaps.ts';
 import type { ComposeProject } from './load.ts';
-import { type ComposeMember, idOf } from './member.ts';
-import { isPermanent, isRival } from './roles.ts';
-import { publicWords } from './secrets.ts';
+import { type ComposeMember } from './member.ts';
+import { mountGaps, sharedGaps } from './mounts.ts';
+import { imageOf, isProxy, isPublic, mayBeApp, runsOnce, serverIn } from './roles.ts';
+import { type ComposeService } from './service.ts';
 
-const RESTARTS = 'If it is meant to end, put its command into [release_command] or a [[job]] instead.';
-const UNSEEN = 'Give its values with idunn env set, and those that the build needs in image.args of the recipe.';
+const PUBLISH = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
+const FPM = 'Take a variant of its image that has a web server.';
 
-/** Which files were merged, and which were passed over. */
-export function filesRead({ files }: ComposeProject, facts: Facts): readonly Doubt[] {
-  const texts = files.map((path) => composeReader(facts)(path)?.text.replaceAll(/#.*/g, '')).join();
-  const passed = facts.tracked.filter((path) => COMPOSE_FILES.test(path) && ![...files, texts].join().includes(path));
+export function unusedGap(
+  service: ComposeService,
+  { services, files }: ComposeProject,
+  app: string | undefined,
+  own: OwnApp | null,
+): Doubt {
+  if (isProxy(service)) {
+    const what = `${service.name} is replaced by Idunn’s route, which leads only to ${app}`;
+    return leftOut(
+      what,
+      'Run idunn domain add NAME. For its other hosts, paths, files and logins: docs/guides/routes.md.',
+    );
+  }
+  const what = `${service.name} (${service.image?.shown ?? `built from ${service.build?.context}`}) is not translated`;
+  const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));
+  if (own?.isOutside) {
+    const remedy = `If the server runs the file as it is, add --compose ${files.join(' --compose ')}.`;
+    return gap(what, remedy);
+  }
+  if (serverIn(service) !== null)
+    return gap(`${what}: the app keeps its data elsewhere`, 'If it needs one, use idunn add.');
+  if (runsOnce(service, services))
+    return leftOut(`${what}: it runs once`, 'Put what it does into [release_command], or do it by hand.', isNeeded);
+  const remedy =
+    'It needs a container engine, and a build needs its Dockerfile in Git. Then run idunn init --overwrite.';
+  return leftOut(what, remedy, isNeeded);
+}
+
+/** Which files and which service were taken, where there was a choice. */
+export function choiceGaps(
+  { files, sources }: ComposeProject,
+  members: readonly ComposeMember[],
+  facts: Facts,
+  own: OwnApp | null,
+): readonly Doubt[] {
+  const [app, ...siblings] = members.map(({ service }) => service);
+  if (app === undefined) return [];
+  const doubts: Doubt[] = [];
+  const passed = facts.tracked.filter((path) => COMPOSE_FILES.test(path) && !sources.includes(path));
   const others = passed.length === 0 ? '' : `, and not ${passed.slice(0, 6).join(', ')}${passed[6] ? ' and more' : ''}`;
-  const isPlain = facts.compose?.chosen[0] !== undefined || (others === '' && files.length === 1);
-  const remedy = 'If the server runs other files, name each with --compose.';
-  return isPlain || !COMPOSE_FILES.test(files[0] ?? '')
-    ? []
-    : [gap(`init read ${files.join(' with ')}${others}`, remedy)];
+  if (facts.compose?.chosen[0] === undefined && passed.length + files.length > 1)
+    doubts.push(
+      gap(`init read ${files.join(' with ')}${others}`, 'If the server runs other files, name each with --compose.'),
+    );
+  const rivals = siblings.filter((one) => own === null && mayBeApp(one) && (isPublic(one) || !isPublic(app)));
+  const taken = `is ${app.name} the app? It was taken, and not ${rivals.map(({ name }) => name).join(', ')}`;
+  if (rivals.length > 0)
+    doubts.push(gap(taken, 'To take another, publish only its ports, and run idunn init --overwrite.'));
+  if (own !== null && app.build === undefined) {
+    const what = `${app.name} is built from this repository, and does not run ${app.image?.shown}`;
+    doubts.push(gap(what, 'To run that image, start a container engine, and leave out --builder.'));
+  } else if (members.every(({ service }) => !service.build) && usedDockerfile(facts)) {
+    const what = `${app.name} runs ${app.image?.shown}, as its file says, so your commits do not change it`;
+    doubts.push(gap(what, 'To build it from this repository, add --builder dockerfile.'));
+  }
+  return doubts;
 }
 
-export function choiceGaps([app, ...siblings]: readonly ComposeMember[], isOwn: boolean): readonly Doubt[] {
-  const rivals = siblings.flatMap(({ service }) => (app && isRival(service, app.service, isOwn) ? service.name : []));
-  const what = `is ${app?.service.name} the app? It was taken, and not ${rivals.join(', ')}`;
-  return rivals[0] ? [gap(what, 'To take another, publish only its ports, and run idunn init --overwrite.')] : [];
-}
-
-/** Names each service of a member that lacks its own image, entrypoint or command, or may end. */
-export function accounted(proposal: Proposal, member: ComposeMember, own: OwnApp | null, file: string, facts: Facts) {
-  const { service, tasks, workers, release } = member;
-  const { name, build, image } = service;
-  const choose = `To run it as the file says, add --compose ${file}.`;
-  const doubts = [...proposal.doubts, ...unseenGaps(member, facts)];
-  if (own !== null && build === undefined)
-    doubts.push(gap(`${name} is built from this repository, and does not run ${image?.shown}`, choose));
-  const [wanted, taken] = [build, proposal.image].map((one) =>
-    [one?.dockerfile, one?.stage ?? []].flat().join(', stage '),
-  );
-  if (build && proposal.image && wanted !== taken && build.context !== '' && !own?.isLaptop)
-    doubts.push(gap(`${name} is built from ${taken}, and not from ${wanted}`, 'See image in its recipe.'));
-  const line = publicWords([...(service.entrypoint ?? []), ...(service.command ?? [])]).join(' ');
-  const start = [...(proposal.image?.entrypoint ?? []), ...proposal.args.filter((one) => typeof one === 'string')].join(
-    ' ',
-  );
-  if (
-    line !== '' &&
-    (own?.isLaptop || (proposal.image && !start.trim().endsWith(line.replace(/^\S*sh -c /, '').trim())))
-  ) {
-    const isIdle = proposal.image !== undefined && start === '' && !member.dockerfile?.image?.command;
-    const what = `${name} is not started by ${line.replaceAll(/\s+/g, ' ')}${isIdle ? ', and has no CMD' : ''}`;
-    doubts.push(gap(what, own?.isLaptop ? choose : 'Compare that with args in its recipe.', isIdle));
-  }
-  if (member.front && !own?.isLaptop) {
-    const what = `the settings of ${member.front.name} were not read: ${name}’s port and protocol are unconfirmed`;
-    doubts.push(gap(what, 'See where they lead. The app must speak HTTP, not uwsgi or FastCGI, on its recipe’s port.'));
-  }
-  const running = workers.filter((one) => proposal.processes.some(({ id }) => id.startsWith(idOf(one.name))));
-  for (const task of tasks) {
-    const isTaken = task === release ? proposal.releaseCommand !== undefined : running.includes(task);
-    if (own !== null && !isTaken)
+export function memberGaps(
+  members: readonly ComposeMember[],
+  servers: readonly ComposeServer[],
+  facts: Facts,
+): readonly Doubt[] {
+  const groups = members.map(({ service, tasks }) => [service, ...tasks]);
+  const doubts = [...sharedGaps([...groups, ...servers.map(({ service }) => [service])], facts)];
+  for (const member of members) {
+    const { service, tasks, port, partOf } = member;
+    for (const one of [service, ...tasks])
       doubts.push(
-        gap(`${task.name} does not run`, 'Add it to the recipe as a [[process]] or [release_command].', true),
+        ...keyGaps(one),
+        ...mountGaps(one, facts),
+        ...portGaps(one, groups.flat(), one === service ? port : undefined),
       );
-    if (isTaken && service.entrypoint && !task.entrypoint)
-      doubts.push(gap(`${task.name} gets the entrypoint of ${name}`, 'Correct its command in the recipe.', true));
+    if (partOf && isPublic(service))
+      doubts.push(leftOut(`${service.name} was published, and now has another port, on loopback`, PUBLISH));
+    if (!partOf && /[-:]fpm/.test(imageOf(service)))
+      doubts.push(leftOut(`${service.name} speaks FastCGI, not HTTP`, FPM, true));
+    doubts.push(...unseenGaps(member, facts));
   }
-  const mayEnd = [...running, ...(!member.isUsed || (member.partOf && member.port === undefined) ? [service] : [])]
-    .filter((one) => !isPermanent(one))
-    .map((one) => one.name);
-  const what = `if ${mayEnd.join(' or ')} is a tool that exits, Idunn starts it again, which its file does not ask for`;
-  if (mayEnd.length > 0) doubts.push(gap(what, RESTARTS));
-  const isOpen = (said: string): boolean =>
-    mayEnd.some((one) => said.startsWith(`${one} becomes `) || said.startsWith(`the process ${idOf(one)} `));
-  const guesses = proposal.guesses.map((one) => (isOpen(one.what) ? suspicion(one.what, one.because) : one));
-  return { ...proposal, doubts, guesses };
+  return doubts;
 }
 
 /** Compose builds and mounts the work tree, and Idunn builds a commit. */
@@ -90,12 +105,14 @@ function unseenGaps({ service: { name, build, mounts }, dockerfile }: ComposeMem
   const read = composeReader(facts);
   const rules = read(`${build.dockerfile}.dockerignore`) ?? read(posix.join(build.context, '.dockerignore'));
   const isCopied = (path: string): boolean =>
-    !ignoring(rules?.text ?? '').ignores(path) &&
-    (dockerfile?.copied ?? []).some((one) => one === '.' || isWithin(path, one));
-  const unseen = [
-    ...envFilesIn(build.context).filter((path) => isCopied(posix.basename(path))),
-    ...mounts.flatMap(({ type, source }) => (type === 'bind' ? envFilesIn(source.text) : [])),
-  ].filter((path) => read(path)?.isTracked === false);
-  const what = `${name} has the file ${[...new Set(unseen)].join(', ')} under Compose, and not here: it is not in Git`;
-  return unseen.length === 0 ? [] : [gap(what, UNSEEN, dockerfile?.text.includes('.env'))];
+    !ignoring(rules?.text ?? '').ignores(path) && (dockerfile?.copied ?? []).some((one) => one === '.' || one === path);
+  const isMounted = mounts.some(
+    ({ source }) => source.text !== '' && posix.relative(source.text, build.context) === '',
+  );
+  const unseen = envFilesIn(build.context).filter(
+    (path) => read(path)?.isTracked === false && (isMounted || isCopied(posix.basename(path))),
+  );
+  const what = `${name} has the file ${unseen.join(', ')} under Compose, and not here: it is not in Git`;
+  const remedy = 'Give its values with idunn env set, and those that the build needs in image.args of the recipe.';
+  return unseen.length === 0 ? [] : [gap(what, remedy, dockerfile?.text.includes('.env'))];
 }

@@ -2,7 +2,7 @@
 import { SERVERS } from '@idunn/kernel';
 import type { Doubt, Proposal, ProposedServer, Wishes } from '../model.ts';
 import { serverSlot } from '../servers/variables.ts';
-import { gap } from './gaps.ts';
+import { gap, leftOut } from './gaps.ts';
 import { type ComposeLogin, loginAt } from './logins.ts';
 import { type ComposeMember, isNear, waitsFor } from './member.ts';
 import { imageOf, mentionsOf } from './roles.ts';
@@ -10,8 +10,8 @@ import type { ComposeService } from './service.ts';
 
 export type ComposeServer = ProposedServer['wanted'] & { readonly service: ComposeService };
 
-/** The app, if the repository builds it. Of a laptop's file only the servers are taken. */
-export type OwnApp = { readonly service: ComposeService; readonly proposal: Proposal; readonly isLaptop: boolean };
+/** An app that has a proposal of its own: it is built by its stack, Kamal runs it, or it is outside the file. */
+export type OwnApp = { readonly service: ComposeService; readonly proposal: Proposal; readonly isOutside: boolean };
 
 export interface ComposeClient {
   readonly member: ComposeMember;
@@ -59,7 +59,7 @@ export function clientsOf(
       // Its code may name a Redis that was open to it, and a database that nobody names is the app's.
       const isOpen = member.isContainer && (login.told.has('password') || !mayBeLocked(server.service));
       const isImplied = store === null ? isOpen || isApp : isApp && (isOwnStore || !near.some(calls));
-      const isIdle = isApp && own?.isLaptop && !isOwnStore && !calls(member) && login.told.size === 0;
+      const isIdle = isApp && own?.isOutside && !isOwnStore && !calls(member) && login.told.size === 0;
       const isElsewhere = isApp && store !== null && keepsDataElsewhere(store, calls(member), wishes, own);
       return (calls(member) || isImplied) && !isIdle && !isElsewhere ? { member, login } : [];
     });
@@ -71,11 +71,11 @@ export function clientsOf(
       const isAdmitted = store === null || (owner === undefined && !hasStore(member));
       const client = { member, server, login, isAdmitted };
       const doubts = isAdmitted ? loginGaps(client, isOwnStore && !member.partOf, own) : [sharedGap(client, owner)];
-      // A laptop's second database is for its tests.
-      if (isAdmitted || !own?.isLaptop) clients.push({ ...client, doubts });
+      // Such a file's second database is for tests.
+      if (isAdmitted || !own?.isOutside) clients.push({ ...client, doubts });
     }
     // The others keep its name, which opens nothing without a login.
-    for (const member of store === null || candidates.length === 0 || own?.isLaptop ? [] : near) {
+    for (const member of store === null || candidates.length === 0 || own?.isOutside ? [] : near) {
       if (!member.isContainer || candidates.some((one) => one.member === member)) continue;
       const login = loginAt(server.service, server.kind, { environment: new Map(), isContainer: true }, false);
       const isBound = member.service.mounts.some(({ type }) => type === 'bind');
@@ -117,7 +117,7 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
   // One that does not wait for it, as the owner does, may only share a file of variables.
   const isOther = owner && (imageOf(member.service) || name) !== imageOf(owner.member.service);
   const isBystander = isOther && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);
-  return gap(what, remedy, login.told.has('password') && !isBystander);
+  return leftOut(what, remedy, login.told.has('password') && !isBystander);
 }
 
 /** `isTold`: the app's own proposal has found its variables. */
@@ -127,7 +127,7 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
   const hadPassword = JSON.stringify(service.written).includes('requirepass');
   const needed = [
     // In a container, the server's name and usual port lead to it, and Redis asks for no password.
-    ...(member.isContainer && !own?.isLaptop ? [] : (['host'] as const)),
+    ...(member.isContainer && !own?.isOutside ? [] : (['host'] as const)),
     ...(member.isContainer ? [] : (['port'] as const)),
     ...(isDatabase ? (['user', 'password', 'database'] as const) : []),
     ...(!isDatabase && (!member.isContainer || (hadPassword && login.told.size > 0)) ? (['password'] as const) : []),
@@ -144,9 +144,13 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
   const saved = `${name} ${saves ? 'saves' : 'may save'} its login for ${service.name} in a file, but Idunn changes it`;
   return [
     ...(slots
-      ? [gap(what, `Under [environment] of its binding, set the variables that it reads to ${slots}.`, true)]
+      ? [leftOut(what, `Under [environment] of its binding, set the variables that it reads to ${slots}.`, true)]
       : []),
-    ...(several && !own?.isLaptop ? [gap(merged, 'See that one is enough, or make the other yourself.', true)] : []),
-    ...(isDatabase && (saves || (maySave && !member.service.build)) ? [gap(saved, reread, saves)] : []),
+    ...(several && !own?.isOutside
+      ? [leftOut(merged, 'See that one is enough, or make the other yourself.', true)]
+      : []),
+    ...(isDatabase && (saves || (maySave && !member.service.build))
+      ? [(saves ? leftOut : gap)(saved, reread, saves)]
+      : []),
   ];
 }

@@ -1,13 +1,13 @@
 // Which files make up a compose project, and reading those that it refers to.
+
 import { posix } from 'node:path';
 import { decodeText } from '@idunn/kernel';
-import { COMPOSE_FILES } from '../declared/files.ts';
+import { COMPOSE_FILES, FOR_DEVELOPMENT } from '../declared/files.ts';
 import type { Facts, SourceText } from '../facts.ts';
+import { OVERRIDES, USUAL_COMPOSE_FILES } from '../project/files.ts';
 import { envFileOf, valueOf } from './interpolate.ts';
 import { type ComposeProject, type ComposeReader, type ComposeText, loadCompose } from './load.ts';
 
-/** In the order in which Compose looks for them. */
-const USUAL_COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 const FOR_A_SERVER = /(?:^|[/.-])(?:prod|production|deploy)\.ya?ml$/;
 const SERVER_FOLDER = /(?:^|\/)\.?(?:prod|production|deploy(?:ments?)?|docker)\/[^/]*$/;
 /** The files of variables that programs and their builds load by themselves. */
@@ -21,7 +21,7 @@ export interface ComposeRequest {
 }
 
 /** The file that `compose.prod.yml` may override: `compose.yml`. */
-export const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\w.-]+(?=\.ya?ml$)/, '');
+const baseOf = (file: string): string => file.replace(/(?<=compose)[.-][\w.-]+(?=\.ya?ml$)/, '');
 
 export const composeReader =
   ({ texts, compose, changed }: Pick<Facts, 'texts' | 'compose' | 'changed'>): ComposeReader =>
@@ -38,30 +38,35 @@ export function composeEntries(facts: Pick<Facts, 'texts' | 'compose'>): readonl
   const defaultIn = (folder: string) => USUAL_COMPOSE_FILES.flatMap((name) => read(posix.join(folder, name)) ?? [])[0];
   const top = defaultIn('.');
   const counts = (path: string): boolean =>
+    !FOR_DEVELOPMENT.test(path) &&
     (FOR_A_SERVER.test(path) || (defaultIn(posix.dirname(path))?.path ?? path) === path) &&
     (top === undefined || (path.includes('/') ? SERVER_FOLDER.test(path) : path !== top.path));
   return [...(top ? [top] : []), ...facts.texts.filter(({ path }) => COMPOSE_FILES.test(path) && counts(path))];
 }
 
 /** As Compose reads it, with `COMPOSE_FILE` or its override. A server's file that is not whole overrides its base. */
-export function projectAt(file: string, read: ComposeReader, chosen: readonly string[] = []): ComposeProject {
-  if (chosen.length > 0) return loadCompose(chosen, read);
+export function projectAt(
+  file: string,
+  read: ComposeReader,
+  chosen: readonly string[] = [],
+  folder = '',
+): ComposeProject {
+  const load = (files: readonly string[]): ComposeProject => loadCompose(files, read, folder);
+  if (chosen.length > 0) return load(chosen);
   const dotEnv = USUAL_COMPOSE_FILES.includes(file) ? read('.env') : undefined;
   const named = valueOf((dotEnv && envFileOf(dotEnv, new Map()).get('COMPOSE_FILE')) ?? '').text;
-  if (named !== '') return loadCompose(named.split(':').map(posix.normalize), read);
-  const overrides = ['yml', 'yaml'].map((ending) => file.replace(/ya?ml$/, `override.${ending}`));
-  const own = overrides.filter((path) => baseOf(file) === file && read(path));
+  if (named !== '') return load(named.split(':').map(posix.normalize));
+  const overrides = OVERRIDES.map((name) => posix.join(posix.dirname(file), name));
+  const own = overrides.filter((path) => USUAL_COMPOSE_FILES.includes(posix.basename(file)) && read(path));
   try {
-    return loadCompose([file, ...own.slice(0, 1)], read);
+    return load([file, ...own.slice(0, 1)]);
   } catch (error) {
     if (!FOR_A_SERVER.test(file) || baseOf(file) === file || read(baseOf(file)) === undefined) throw error;
-    return loadCompose([baseOf(file), file], read);
+    return load([baseOf(file), file]);
   }
 }
 
-/** Where a build, or a service with a mounted directory, may find a file of variables. */
-export const envFilesIn = (path: string): readonly string[] =>
-  /\.env[\w.]*$/.test(path) ? [posix.normalize(path)] : ENV_FILES.map((name) => posix.join(path, name));
+export const envFilesIn = (folder: string): readonly string[] => ENV_FILES.map((name) => posix.join(folder, name));
 
 /** Loads each project again until it asks for no further file. */
 export async function readComposeTexts(
@@ -86,11 +91,10 @@ export async function readComposeTexts(
     }
     for (const { path } of composeEntries({ texts, compose })) {
       try {
-        for (const { build, mounts } of projectAt(path, read, compose.chosen).services) {
+        for (const { build } of projectAt(path, read, compose.chosen).services) {
           if (build === undefined) continue;
           wanted.add(posix.join(build.context, '.dockerignore')).add(`${build.dockerfile}.dockerignore`);
-          const places = [build.context, ...mounts.flatMap(({ type, source }) => (type === 'bind' ? source.text : []))];
-          for (const one of places.flatMap(envFilesIn)) probed.add(one);
+          for (const one of envFilesIn(build.context)) probed.add(one);
         }
       } catch {
         // A file may be missing only so far. The proposal names a fault that remains.

@@ -19,6 +19,7 @@ export type ComposeVariables = ReadonlyMap<string, string>;
 const MARK = /\uE000([^\uE001]*)\uE001([?!]|[\da-f]*)\uE002/g;
 const mark = (name: string, content: string): string => `\uE000${name}\uE001${content}\uE002`;
 export const unsetMark = (name: string): string => mark(name, '?');
+export const requiredMark = (name: string): string => mark(name, '!');
 
 /** References can multiply a value. */
 const VALUE_CHARACTERS = 262_144;
@@ -70,24 +71,37 @@ const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
 const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
 
-const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT|SIZE)$/i;
+export const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|PIN|AUTH|CRED|PRIVATE|CODE|SEED|HASH|SIGN/i;
+const SETTING = new RegExp(
+  '(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P?[UG]ID|ENV(?:IRONMENT)?|MODE|' +
+    'TIMEOUT|SIZE|USER(?:NAME)?|DB|DATABASE|NAME|HOST(?:NAME)?|DOMAIN|DRIVER|CONNECTION|SCHEMA|WORKERS)$',
+  'i',
+);
 
-/** What is no secret wherever it stands: a switch, or one word under a name such as `TZ`. */
-const isPlainSetting = (name: string, value: string): boolean =>
-  !/PASS|PWD|SECRET|TOKEN|KEY|SALT/i.test(name) &&
-  (/^(?:true|false|yes|no|on|off|[01])$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,32}$/.test(value)));
+/**
+ * A secret's value is hidden wherever it occurs in a log. So a switch, or one word under a name such as `DB_USER`, is
+ * kept as text: `postgres` must stay readable.
+ */
+export const isPlainValue = (name: string, value: string): boolean =>
+  value === '' ||
+  (!SECRET_NAME.test(name) &&
+    (/^(?:true|false|yes|no|on|off|\d{1,2})$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,40}$/.test(value))));
 
-/** A `.env` or an `env_file`, as compose-go's dotenv reads it. A fault never quotes the line. */
+/**
+ * A `.env` or an `env_file`, as compose-go's dotenv reads it. A reference looks in `outer`, then in the lines above,
+ * and then in `earlier`. A fault never quotes the line.
+ */
 export function envFileOf(
   { path, text, ...git }: Readonly<{ path: string; text: string; isTracked: boolean; isChanged?: boolean }>,
   outer: ComposeVariables,
   isRaw = false,
+  earlier: ComposeVariables = new Map(),
 ): ComposeVariables {
   const own = new Map<string, string>();
   const put = (name: string, value: string): void => {
     const { text: plain, unset } = valueOf(value);
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
-    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainSetting(name, value) ? value : hidden);
+    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainValue(name, value) ? value : hidden);
   };
   if (isRaw) {
     for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);
@@ -100,7 +114,7 @@ export function envFileOf(
     if (whole.trim() === '') throw new Error(`line ${line()} of ${path} is not NAME=VALUE, or its quote is not closed`);
     if (name === undefined) continue;
     const written = double?.replaceAll(/\\(.)/g, (pair, one: string) => ESCAPES[one] ?? pair) ?? bare?.split(' #')[0];
-    const known = new Map([...own, ...outer]);
+    const known = new Map([...earlier, ...own, ...outer]);
     if (single !== undefined) put(name, single.replaceAll("\\'", "'"));
     else if (written !== undefined) put(name, interpolate(bare === undefined ? written : written.trim(), known));
     else if (known.has(name)) own.set(name, known.get(name) ?? '');

@@ -1,8 +1,8 @@
 // How the services of a compose file find each other by their names.
 import type { Doubt, ProposedLink } from '../model.ts';
-import { gap } from './gaps.ts';
+import { leftOut } from './gaps.ts';
 import { type ComposeMember, isNear, waitsFor } from './member.ts';
-import { isFront, mentionsOf, WORKER } from './roles.ts';
+import { mentionsOf } from './roles.ts';
 import { isSecretValue } from './secrets.ts';
 
 /** A member's links, and the new value of each variable that cannot keep a sibling's name and port. */
@@ -12,22 +12,15 @@ export function linksOf(member: ComposeMember, members: readonly ComposeMember[]
   const open = new Map([...environment].filter(([name, value]) => !isSecretValue(name, value)));
   const lost: string[] = [];
   let isBlocked = false;
-  for (const worker of member.workers) {
-    const isCalled = members.some((one) => mentionsOf(worker, one.environment).length > 0);
-    const what = `no service finds ${worker.name} by that name: it becomes a worker, which has no port`;
-    const remedy = 'If one calls it, run it as a service of its own, and give the caller a [link.NAME] to that.';
-    if (isCalled || !WORKER.test(worker.name)) doubts.push(gap(what, remedy, isCalled || waitsFor(member, worker)));
-  }
   for (const other of members.filter((one) => isNear(member, one))) {
     const { name, aliases } = other.service;
     const mentions = mentionsOf(other.service, environment);
     const isSelf = other === member;
     const isNeeded = !isSelf && (mentions.length > 0 || waitsFor(member, other.service));
     if (other.port === undefined) {
-      const what = `${isSelf ? 'no service can' : `${service.name} cannot`} reach ${name}: nothing names its port`;
+      const what = `${service.name} cannot reach ${name}: nothing names its port`;
       const remedy = 'If it has one, add it under expose, and run idunn init --overwrite.';
-      if (isNeeded || (isSelf && member.partOf && !WORKER.test(name)))
-        doubts.push(gap(what, remedy, mentions.length > 0 || (isNeeded && isFront(service))));
+      if (isNeeded) doubts.push(leftOut(what, remedy, mentions.length > 0));
       continue;
     }
     // Its code or a file of settings may name any service of its networks.
@@ -46,6 +39,7 @@ export function linksOf(member: ComposeMember, members: readonly ComposeMember[]
     isBlocked ||= moved.length < mentions.length;
   }
   const remedy = 'For one that it calls, give it {dependency-host:NAME} and {dependency-port:NAME} in its binding.';
-  if (lost.length > 0) doubts.push(gap(`${service.name} does not find ${lost.join(', ')} there`, remedy, isBlocked));
+  if (lost.length > 0)
+    doubts.push(leftOut(`${service.name} does not find ${lost.join(', ')} there`, remedy, isBlocked));
   return { links, values, doubts };
 }

@@ -1,6 +1,8 @@
 // Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
+
 import { posix } from 'node:path';
-import { type Document, isNode, isPair, parseDocument, visit } from 'yaml';
+import { type Document, isNode, isPair, parseAllDocuments, visit } from 'yaml';
+import { faultOf } from '../declared/documents.ts';
 import { isTable } from '../write/sections.ts';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
@@ -18,7 +20,10 @@ export interface ComposeText {
 export type ComposeReader = (path: string) => ComposeText | undefined;
 
 export interface ComposeProject {
+  readonly name: string;
   readonly files: readonly string[];
+  /** All files that were read for it, also those of variables. */
+  readonly sources: readonly string[];
   readonly services: readonly ComposeService[];
   /** The services whose profiles are off. */
   readonly inactive: readonly ComposeService[];
@@ -26,8 +31,8 @@ export interface ComposeProject {
   readonly top: ComposeTable;
 }
 
-/** How deep `include` and `extends` may nest, how many files and bases they may lead to, and lines to indent. */
-const LIMITS = { depth: 16, steps: 1_000, indented: 64 };
+/** How deep `include` and `extends` may nest, how many files they may lead to, lines to indent, and aliases. */
+const LIMITS = { depth: 16, steps: 1_000, indented: 64, aliases: 300 };
 
 interface Scope {
   readonly read: ComposeReader;
@@ -38,10 +43,19 @@ interface Scope {
 
 type Parsed = ReturnType<typeof documentOf>;
 
-/** Later files override the first. Throws if one is missing or malformed. */
-export function loadCompose(files: readonly string[], read: ComposeReader): ComposeProject {
+/** Later files override the first. `folder` names a project without a name. Throws for a missing or malformed file. */
+export function loadCompose(files: readonly string[], reader: ComposeReader, folder = ''): ComposeProject {
+  const sources = new Set<string>();
+  const read: ComposeReader = (path) => {
+    sources.add(path);
+    return reader(path);
+  };
   const directory = posix.dirname(files[0] ?? '');
-  const variables = dotEnv([posix.join(directory, '.env')], read, new Map());
+  const given = dotEnv([posix.join(directory, '.env')], read, new Map());
+  const named = files
+    .map((file) => parsed(read(file)?.text ?? '')[0]?.get('name'))
+    .findLast((one) => typeof one === 'string');
+  const variables = new Map([['COMPOSE_PROJECT_NAME', interpolate(named ?? folder, given)], ...given]);
   const { services, ...top } = projectOf(files, directory, { read, variables, depth: 0, steps: { count: 0 } });
   const links = Object.values(tableOf(services)).flatMap((one) => listed(tableOf(one)['links']).map(String));
   const networks = Object.entries(tableOf(top['networks'])).map(([key, one]) => [tableOf(one)['name'], key]);
@@ -56,7 +70,14 @@ export function loadCompose(files: readonly string[], read: ComposeReader): Comp
   const on = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
   // Compose would start nothing, so the profiles were chosen on its command line.
   const active = on.length > 0 ? on : all;
-  return { files, services: active, inactive: all.filter((one) => !active.includes(one)), top };
+  return {
+    files,
+    name: valueOf(variables.get('COMPOSE_PROJECT_NAME') ?? '').text,
+    sources: [...sources],
+    services: active,
+    inactive: all.filter((one) => !active.includes(one)),
+    top,
+  };
 }
 
 const dotEnv = (paths: readonly string[], read: ComposeReader, outer: ComposeVariables): ComposeVariables =>
@@ -70,8 +91,7 @@ function deeper(scope: Scope): Scope {
 
 function projectOf(files: readonly string[], directory: string, scope: Scope): ComposeTable {
   let project: ComposeTable = {};
-  for (const file of files) {
-    const document = documentOf(file, scope);
+  for (const document of files.flatMap((file) => documentsOf(file, scope))) {
     const { include, services, ...rest } = document.data;
     for (const entry of listed(include)) {
       const { path = entry, project_directory: own, env_file } = tableOf(entry);
@@ -102,7 +122,7 @@ function extended(document: Parsed, name: string, directory: string, scope: Scop
   const { extends: base, ...own } = longForm(written, (path) => pathFrom(directory, path));
   if (base === undefined) return own;
   const { service = base, file: other } = tableOf(base);
-  const from = other === undefined ? document : documentOf(pathFrom(directory, other), scope);
+  const [from = document] = other === undefined ? [] : documentsOf(pathFrom(directory, other), scope);
   const inherited = extended(from, String(service), other ? posix.dirname(from.file) : directory, deeper(scope));
   const paths = replaced.flatMap(([, owner, ...path]) => (owner === name ? [path] : []));
   return merged(paths.reduce(without, inherited), own);
@@ -111,37 +131,41 @@ function extended(document: Parsed, name: string, directory: string, scope: Scop
 /** `environment` beats `env_file`. Afterwards that key lists only the files that were needed and not found. */
 function withEnvFiles(service: ComposeTable, { read, variables }: Scope): ComposeTable {
   const values = new Map<string, unknown>();
+  const own = Object.entries(tableOf(service['environment']));
+  const known = new Map([...own.filter((one): one is [string, string] => typeof one[1] === 'string'), ...variables]);
   const missing = listed(service['env_file']).filter((entry) => {
     const { path, required, format } = tableOf(entry);
     const file = read(String(path));
-    const known = new Map([...(values as ComposeVariables), ...variables]);
-    for (const [name, value] of file ? envFileOf(file, known, format === 'raw') : []) values.set(name, value);
+    for (const [name, value] of file ? envFileOf(file, known, format === 'raw', values as ComposeVariables) : [])
+      values.set(name, value);
     return file === undefined && required !== 'false';
   });
-  for (const [name, value] of Object.entries(tableOf(service['environment'])))
-    values.set(name, value ?? variables.get(name) ?? unsetMark(name));
-  const passed = Object.entries(tableOf(service['environment'])).flatMap(([name, one]) => (one === null ? name : []));
+  for (const [name, value] of own) values.set(name, value ?? variables.get(name) ?? unsetMark(name));
+  const passed = own.flatMap(([name, one]) => (one === null ? name : []));
   return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
 }
 
 /** Compose lets a quoted value go on at any indentation, and YAML does not. Indenting it changes no value. */
-function parsed(text: string, left = LIMITS.indented): Document {
-  const document = parseDocument(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
-  const [fault] = document.errors;
-  if (fault?.code !== 'MISSING_CHAR' || left === 0) return document;
+function parsed(text: string, left = LIMITS.indented): readonly Document[] {
+  const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
+  const [fault] = documents.flatMap(({ errors }) => errors);
+  if (fault?.code !== 'MISSING_CHAR' || left === 0) return documents;
   const [before, after] = [text.slice(0, fault.pos[0]), text.slice(fault.pos[0])];
   const indented = after.replace(/^\s*\n/, `$&${' '.repeat(80)}`);
-  const again = indented === after ? document : parsed(before + indented, left - 1);
-  return again.errors.length === 0 ? again : document;
+  const again = indented === after ? documents : parsed(before + indented, left - 1);
+  return again.every(({ errors }) => errors.length === 0) ? again : documents;
 }
 
-/** The interpolated file with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
-function documentOf(file: string, { read, variables }: Scope) {
+function documentsOf(file: string, { read, variables }: Scope): readonly Parsed[] {
   const { text } = read(file) ?? {};
   if (text === undefined) throw new Error(`${file} is missing, too large, or outside the repository`);
-  const document = parsed(text);
+  return parsed(text).map((document) => documentOf(file, document, variables));
+}
+
+/** The interpolated document with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
+function documentOf(file: string, document: Document, variables: ComposeVariables) {
   const [fault] = document.errors;
-  if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
+  if (fault !== undefined) throw new Error(`${faultOf(fault)} of ${file}`);
   const replaced: string[][] = [];
   visit(document, {
     Pair(_, pair, parents) {
@@ -158,7 +182,11 @@ function documentOf(file: string, { read, variables }: Scope) {
     },
   });
   // JSON refuses an alias that contains itself.
-  return { file, data: tableOf(JSON.parse(JSON.stringify(document.toJS()))), replaced };
+  return {
+    file,
+    data: tableOf(JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: LIMITS.aliases })))),
+    replaced,
+  };
 }
 
 function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): ComposeTable {

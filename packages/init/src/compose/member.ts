@@ -1,72 +1,57 @@
 // One service of Idunn's from a service of a compose file and the tasks beside it, without its variables.
 
+import { describeService } from '../declared/compose.ts';
 import { dockerfilesOf } from '../declared/dockerfile.ts';
-import { isPlainCheck, pathOf } from '../declared/index.ts';
+import { isSetting } from '../declared/documents.ts';
+import { IN_IMAGE, proposeContainer } from '../dockerfile/container.ts';
+import { namedPort } from '../dockerfile/port.ts';
 import type { Facts } from '../facts.ts';
-import { ANY_ANSWER } from '../guess/health.ts';
-import { declaredFact, type Proposal, type ProposedHealth, suspicion, type Wishes } from '../model.ts';
-import { isWithin } from '../paths.ts';
-import { volumeStores } from '../write/image.ts';
-import { gap, holdsData } from './gaps.ts';
+import { declaredFact, NO_WISHES, type Proposal, suspicion, type Wishes } from '../model.ts';
+import { idOf, processIdOf } from '../names.ts';
+import { gap, leftOut } from './gaps.ts';
 import type { ComposeValue } from './interpolate.ts';
+import type { ComposeProject } from './load.ts';
 import {
-  isFront,
+  isPermanent,
   isPublic,
-  isUsed,
   mentionsOf,
   portsOf,
   releaseAmong,
   runsOnce,
   showsHttp,
   speaksHttp,
+  usualPortOf,
 } from './roles.ts';
-import { HIDDEN, publicValue, publicWords, wholeCommand } from './secrets.ts';
+import { publicValue, publicWords } from './secrets.ts';
 import type { ComposeService } from './service.ts';
 
 export type ComposeMember = Readonly<ReturnType<typeof memberOf>>;
 
-const IN_IMAGE = { artifact: '', path: null, interpreter: null };
-
-export const idOf = (name: string): string =>
-  name
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/g, '-')
-    .slice(0, 63)
-    .replaceAll(/^-|-$/g, '');
-
 export function memberOf(
-  service: ComposeService,
-  tasks: readonly ComposeService[],
-  services: readonly ComposeService[],
+  [service, ...tasks]: readonly [ComposeService, ...ComposeService[]],
+  project: ComposeProject,
   facts: Facts,
   app: string,
   isApp: boolean,
 ) {
-  const { build, name } = service;
-  const args = new Map([...(build?.args ?? [])].map(([key, value]) => [key, publicValue(key, value)]));
-  const dockerfile =
-    build &&
-    dockerfilesOf(facts, { file: '', start: service.command?.[0]?.shown, build: { ...build, args } }).find(
-      ({ path }) => path === build.dockerfile,
-    );
-  const callers = isApp ? [] : services.filter((one) => one !== service);
-  const release = releaseAmong(tasks, services);
+  const { services, files } = project;
+  const described = describeService(files.at(-1) ?? '', project, [service, ...tasks], facts);
+  // A sibling serves the port that the others call.
+  const run = isApp ? described : { ...described, ports: portsOf(service, services).slice(0, 1) };
+  const dockerfile = run.build && dockerfilesOf(facts, run).find(({ path }) => path === run.build?.dockerfile);
   // A task gets the variables of its service, so what only a task had goes there too, unless its command can carry it.
   const further = tasks
     .flatMap(({ environment }) => [...environment])
     .filter(([key, value]) => !isPlain(key, value, services));
-  const port = portsOf(service, callers, isApp || isUsed(service, services))[0] ?? dockerfile?.image?.ports[0]?.value;
+  const port = namedPort(run, dockerfile?.image ?? null)?.value ?? usualPortOf(service);
   return {
     service,
     tasks,
-    isUsed: isApp || isUsed(service, services),
-    isPortNamed: portsOf(service, services).some((one) => one === port),
+    run,
     isHttp: showsHttp(service, port, services),
-    /** The proxy through which alone visitors reached the app. */
-    front: isApp && !isPublic(service) ? services.find(isFront) : undefined,
-    release,
-    workers: tasks.filter((one) => one !== release && !runsOnce(one, services)),
-    target: isApp ? app : idOf(`${app}-${name}`),
+    release: releaseAmong(tasks, services),
+    workers: tasks.filter((one) => !runsOnce(one, services)),
+    target: isApp ? app : idOf(`${app}-${service.name}`),
     partOf: isApp ? undefined : app,
     dockerfile,
     environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
@@ -85,93 +70,48 @@ export const isNear = ({ networks }: ComposeMember, other: Pick<ComposeMember, '
 
 const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
   publicValue(name, value) !== null &&
-  (!/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) || /^(?:true|false|yes|no|on|off)$/i.test(value.text)) &&
+  (!/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) ||
+    (isSetting(name, value.text) && Number.isNaN(Number(value.text)))) &&
   !services.some((one) => mentionsOf(one, new Map([[name, value]])).length > 0);
 
-/** `wishes` are given for the app. */
-export function proposalOf(member: ComposeMember, facts: Facts, file: string, wishes: Wishes | null): Proposal {
-  const { service, tasks, target, dockerfile, port = wishes && dockerfile ? 8_080 : undefined } = member;
-  const isServed = wishes !== null || (member.isHttp && isPublic(service));
-  const route = isServed && speaksHttp(port) && !wishes?.tcp ? 'http' : isServed || port !== undefined ? 'tcp' : null;
-  const mounted = [service, ...tasks].flatMap(({ mounts }) =>
-    mounts.filter((one) => holdsData(one, facts)).map((one) => one.target),
-  );
-  const all = [...new Set([...mounted, ...(dockerfile?.image?.volumes ?? []).map(({ value }) => value)])];
-  const volumes = all.filter((one) => !all.some((outer) => outer !== one && isWithin(one, outer)));
-  const [entrypoint, args] = [publicWords(service.entrypoint), publicWords(service.command)];
-  const check = service.healthcheck ?? [];
-  const [whole, line] = [wholeCommand(check), publicWords(check).join(' ')];
-  const argv = whole[0] || service.healthcheck === null ? whole : dockerfile?.image?.healthcheck?.argv;
-  const isPath = !line.includes(HIDDEN) && isPlainCheck(line);
-  const path = route === 'http' ? (wishes?.health ?? pathOf(isPath ? line : '')) : undefined;
-  const usual: ProposedHealth =
-    route === 'http' ? { kind: 'http', path: '/', status: ANY_ANSWER } : { kind: route ?? 'process' };
-  const own: ProposedHealth | undefined =
-    argv?.[0] && !wishes?.health
-      ? { kind: 'command', argv, protocol: route ?? 'tcp' }
-      : path
-        ? { kind: 'http', path }
-        : undefined;
-  const source = dockerfile?.path ?? service.image?.shown;
+/** `wishes` hold only for the app. */
+export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes): Proposal {
+  const { service, target, run, dockerfile, port, partOf, isHttp } = member;
+  const given = partOf === undefined ? wishes : NO_WISHES;
+  const isServed = partOf === undefined || (isHttp && isPublic(service));
+  const route = isServed && speaksHttp(port) && !given.tcp ? 'http' : isServed || port !== undefined ? 'tcp' : null;
+  const container = proposeContainer(facts, { ...given, tcp: route !== 'http' }, target, run, dockerfile);
+  const { image, health, guesses, doubts } = container;
   const place = port === undefined ? 'its image’s port' : `port ${port}`;
-  const name = `${service.name} becomes ${target}`;
+  const served = route === null ? 'without a port' : `with ${route.toUpperCase()} on ${place}`;
   const unsure = [
-    route !== null && !member.isPortNamed && `${file} names no port for it`,
-    route === 'http' && !member.isHttp && !wishes?.health && 'nothing shows that it speaks HTTP; if not, use --tcp',
-    member.front && `${member.front.name} stood before it`,
+    route !== null && !run.ports?.length && `${run.file} names no port for it`,
+    route === 'http' && !isHttp && !given.health && 'nothing shows that it speaks HTTP; if not, use --tcp',
+    route === null && !isPermanent(service) && MAY_END,
   ].find(Boolean);
+  const what = `${service.name} becomes ${target}, from ${dockerfile?.path ?? service.image?.shown}, ${served}`;
+  const faults = dockerfile?.obstacle
+    ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that first.', true)]
+    : [];
   return {
-    kind: 'dockerfile',
-    name: target,
-    target,
-    steps: [],
-    artifacts: [],
-    several: null,
-    brought: null,
-    processes: [],
-    schema: `${target}/1`,
-    capabilities: [],
-    variables: [],
-    open: [],
-    singleProcess: false,
-    service: IN_IMAGE,
-    image: {
-      dockerfile: dockerfile?.path ?? '',
-      context: dockerfile?.context ?? '',
-      ...(dockerfile?.stage && { stage: dockerfile.stage }),
-      args: Object.fromEntries(dockerfile?.args ?? []),
-      // An empty entrypoint takes the image's away.
-      ...(service.entrypoint &&
-        entrypoint.length + args.length > 0 && { entrypoint: entrypoint[0] ? entrypoint : args }),
-      port: port ?? 0,
-      needsRoot: true,
-      registries: dockerfile?.registries ?? [],
-    },
-    args: service.entrypoint && !entrypoint[0] ? [] : args,
-    health: own ?? usual,
-    stores: volumeStores(volumes),
+    ...container,
+    ...(image && dockerfile === undefined && { image: { ...image, port: port ?? 0 } }),
+    health: route === null && health.kind === 'tcp' ? { kind: 'process' } : health,
     wiring: {
-      partOf: member.partOf,
+      partOf,
       route,
-      ...(dockerfile === undefined && {
-        ready: service.image,
-        checksItself: own === undefined && service.healthcheck === undefined,
-      }),
-      ...(dockerfile && member.partOf && { recipe: idOf(`part-${service.name}`) }),
+      ...(!dockerfile && { ready: service.image, checksItself: !given.health && service.healthcheck === undefined }),
+      ...(dockerfile && partOf && { recipe: idOf(`part-${service.name}`) }),
     },
-    guesses: [
-      (unsure ? suspicion : declaredFact)(
-        `${name}, from ${source}, ${route === null ? 'without a port' : `with ${route.toUpperCase()} on ${place}`}`,
-        unsure || `${file} has it`,
-      ),
-      ...volumes.map((mount) => declaredFact(`all that ${target} writes to ${mount} is kept`, `${file} names it`)),
-    ],
-    doubts: dockerfile?.obstacle ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that first.', true)] : [],
+    guesses: [unsure ? suspicion(what, unsure) : declaredFact(what, `${run.file} has it`), ...guesses],
+    doubts: [...faults, ...(partOf === undefined ? doubts : [])],
   };
 }
 
+const MAY_END = 'it has no restart policy; if it is a tool that exits, make it a [release_command] or a [[job]]';
+
 /** Gives a container's workers and release command their words and their own variables, as Compose would. */
-export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: boolean, hasDatabase: boolean): Proposal {
+export function withTasks(proposal: Proposal, member: ComposeMember, hasState: boolean): Proposal {
   const { service, tasks, workers, release, environment, isContainer } = member;
   const doubts = [...proposal.doubts];
   const taskOf = (task: ComposeService) => {
@@ -184,51 +124,34 @@ export function withTasks(proposal: Proposal, member: ComposeMember, isOwn: bool
     const given = isContainer && isProgram ? differing.filter(([name, value]) => isPlain(name, value, [service])) : [];
     const lost = differing.filter((one) => !given.includes(one)).map(([name]) => name);
     const what = `${task.name} gets the variables of ${service.name}, and not its own ${lost.join(', ')}`;
-    if (lost.length > 0) doubts.push(gap(what, 'Set them in its command in the recipe.', true));
+    if (lost.length > 0) doubts.push(leftOut(what, 'Set them in its command in the recipe.', true));
+    if (usesEntrypoint && service.entrypoint)
+      doubts.push(
+        leftOut(`${task.name} gets the entrypoint of ${service.name}`, 'Correct its command in the recipe.', true),
+      );
     const lead = given.length === 0 ? [] : ['env', ...given.map(([name, { text }]) => `${name}=${text}`)];
     return { program: IN_IMAGE, args: [...lead, ...words], usesEntrypoint };
   };
-  const processes = workers.map((task) => ({ id: idOf(task.name).replace(/^main$/, 'main-process'), ...taskOf(task) }));
+  const processes = workers.map((task) => ({ id: processIdOf(task.name), ...taskOf(task) }));
   // A release command is tried on a copy of the state, so it needs one.
-  const isReleased = isOwn || hasDatabase || proposal.stores.length > 0;
-  const releaseCommand = release && isReleased ? taskOf(release) : undefined;
+  const releaseCommand = release && hasState ? taskOf(release) : undefined;
   const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter(
     (name) => !service.environment.has(name) && environment.get(name)?.text,
   );
   const what = `${service.name} also gets ${lent.join(', ')}, which only its workers had`;
   if (lent.length > 0) doubts.push(gap(what, 'They share their variables. See that this does no harm.'));
-  if (isOwn) {
-    // The app's own proposal has decided which of them can run.
-    const same = (id: string) => (isContainer ? processes.find((one) => one.id === id) : undefined);
-    const released = isContainer && proposal.releaseCommand && releaseCommand;
-    return {
-      ...proposal,
-      doubts,
-      processes: proposal.processes.map((one) => same(one.id) ?? one),
-      ...(released && { releaseCommand: released }),
-    };
+  const guesses = [...proposal.guesses];
+  const because = `it has the image of ${service.name}`;
+  for (const task of tasks) {
+    const worker = `${task.name} becomes a worker of ${member.target}`;
+    const remedy = 'Put it into [release_command] or before the start, or use idunn exec.';
+    if (workers.includes(task))
+      guesses.push(isPermanent(task) ? declaredFact(worker, because) : suspicion(worker, MAY_END));
+    else if (task !== release || !hasState)
+      doubts.push(leftOut(`${task.name} runs once, and is not translated`, remedy, true));
+    else guesses.push(declaredFact(`${task.name} becomes the release command of ${member.target}`, because));
   }
-  for (const { name } of tasks.filter((one) => (one !== release || !isReleased) && !workers.includes(one)))
-    doubts.push(
-      gap(
-        `${name} runs once, and is not translated`,
-        'Put it into [release_command] or before the start, or use idunn exec.',
-        true,
-      ),
-    );
-  const guesses = [...workers, (isReleased && release) || []]
-    .flat()
-    .map((task) =>
-      declaredFact(
-        `${task.name} becomes ${task === release ? 'the release command' : 'a worker'} of ${member.target}`,
-        `it has the image of ${service.name}`,
-      ),
-    );
-  return {
-    ...proposal,
-    processes,
-    ...(releaseCommand && { releaseCommand }),
-    doubts,
-    guesses: [...proposal.guesses, ...guesses],
-  };
+  // A build by the stack has found the programs of its tasks itself.
+  if (!isContainer) return { ...proposal, doubts };
+  return { ...proposal, processes, ...(releaseCommand && { releaseCommand }), doubts, guesses };
 }

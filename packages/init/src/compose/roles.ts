@@ -1,6 +1,9 @@
 // What each service of a compose file is: a server, a proxy, a worker, or a program with a port.
+// A service's own name never counts, and an image's name only as a whole.
+
 import { type NamedServer, SERVER_KINDS } from '@idunn/kernel';
 import { migrates } from '../declared/files.ts';
+import { nameOfImage } from '../names.ts';
 import type { ComposeValue } from './interpolate.ts';
 import type { ComposeService } from './service.ts';
 
@@ -11,13 +14,18 @@ const SERVER_IMAGE = new RegExp(
 );
 /** The oldest major version that Idunn installs. MariaDB comes from the machine's package. */
 const OLDEST = { postgres: 14, mysql: 8, mariadb: Infinity, redis: 7, valkey: 8 };
-const PROXY = /(?:^|\/)(?:traefik|caddy|caddy-docker-proxy|nginx-proxy|[\w-]*(?:acme|proxy)-companion)(?:[:@]|$)/;
+const PROXIES = ['traefik', 'caddy', 'caddy-docker-proxy', 'nginx-proxy', 'acme-companion'];
+export const DATABASE_IMAGE = new RegExp(
+  '^(?:postgres(?:ql)?|postgis|pgvector|pgbouncer|timescaledb.*|mysql.*|mariadb|percona.*|' +
+    'mongo(?:db.*)?|redis(?:-stack.*)?|valkey|keydb|dragonfly|memcached|elasticsearch|opensearch|' +
+    'clickhouse.*|cassandra|couchdb|cockroach|neo4j|rabbitmq|kafka|etcd)$',
+);
 /** These are run beside an app, and are not what its visitors come for. */
-const HELPER = /adminer|p(?:g|hpmy)admin|mail(?:hog|pit|catcher|dev)|mongo|rabbit|elastic|minio|watchtower|\bdb\b/;
-/** By its name, nobody calls it. */
-export const WORKER = /work|beat|queue|sched|cron|job|sidekiq|celery|consumer|housekeep/;
-/** By its name, or the last word of its command, it ends. */
-const CHORE = /(?:^|[/:_-])(?:init|seed(?:er|s)?|setup|migrat[a-z]+|prestart|release)(?:$|[._-])/;
+export const HELPER_IMAGE = new RegExp(
+  '^(?:adminer|pgadmin4?|phpmyadmin|pgweb|mongo-express|redis-?(?:commander|insight)|mail(?:hog|pit|' +
+    'catcher|dev)|minio|mc|localstack|meilisearch|kibana|grafana|prometheus|flower|watchtower)$',
+);
+export const WEB_PORTS = [80, 8080, 3000, 8000, 5000];
 /** The ports of images that files seldom name, since only other services call them. */
 const USUAL_PORTS: Readonly<Record<string, number>> = {
   mongo: 27_017,
@@ -25,55 +33,55 @@ const USUAL_PORTS: Readonly<Record<string, number>> = {
   memcached: 11_211,
   elasticsearch: 9_200,
   meilisearch: 7_700,
-  clickhouse: 8_123,
-  'redis|valkey': 6_379,
-  'postg|pgvect|timescale': 5_432,
-  'mysql|mariadb': 3_306,
-  'mssql|sql-edge': 1_433,
-  '[-:]fpm': 9_000,
-  '^(?:nginx|httpd|wordpress)(?::|$)': 80,
+  'clickhouse-server': 8_123,
 };
 /** Well-known ports that carry no HTTP. */
 const STREAMS = [
   21, 22, 25, 53, 389, 443, 587, 993, 1433, 1883, 3306, 4222, 4317, 5432, 5672, 6379, 9092, 11211, 25565, 27017, 50051,
 ];
-const WEB_PORTS = [80, 3000, 5000, 8000, 8080];
 
 export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);
-const isHelper = (one: ComposeService): boolean => HELPER.test(`${one.name} ${imageOf(one)}`);
-export const isProxy = (one: ComposeService): boolean => one.build === undefined && PROXY.test(imageOf(one));
+/** Empty for a build, whose `image` only names the result. */
+const productOf = (one: ComposeService): string => (one.build === undefined ? nameOfImage(imageOf(one)) : '');
+export const isProxy = (one: ComposeService): boolean => PROXIES.includes(productOf(one));
 
 /** `version` is the major version of the tag, if Idunn has that. */
 export function serverIn(service: ComposeService): NamedServer | null {
   const [, name, tag = ''] = (service.build === undefined && SERVER_IMAGE.exec(imageOf(service))) || [];
   if (name === undefined) return null;
   const kind = SERVER_KINDS.find((one) => one === name) ?? 'postgres';
-  const wanted = Number((name === 'pgvector' ? /pg(\d+)/ : /^(\d+)/).exec(tag)?.[1]);
+  const wanted = Number.parseInt(name === 'pgvector' ? (tag.split('pg')[1] ?? '') : tag, 10);
   return { kind, version: wanted >= OLDEST[kind] ? String(wanted) : undefined };
 }
 
-export const isReadyApp = (one: ComposeService): boolean =>
-  one.build === undefined && !isProxy(one) && serverIn(one) === null && !isHelper(one);
+export const mayBeApp = (one: ComposeService): boolean =>
+  !isProxy(one) &&
+  ![DATABASE_IMAGE, HELPER_IMAGE].some((names) => names.test(productOf(one))) &&
+  (one.ports.length === 0 || one.ports.some(({ target }) => speaksHttp(target)));
+
+const isCalled = (one: ComposeService, services: readonly ComposeService[]): boolean =>
+  isPublic(one) || services.some((other) => other !== one && mentionsOf(one, other.environment).length > 0);
 
 const sourceOf = ({ build, image }: ComposeService): string =>
   build === undefined ? (image?.text ?? '') : JSON.stringify({ ...build, args: [...build.args] });
 
-/** The services that run the build or image of `leader` with a command of their own. */
+/** The services that run the build or image of `leader` with a command of their own, and that nobody calls. */
 export const tasksBeside = (leader: ComposeService, services: readonly ComposeService[]): readonly ComposeService[] =>
   services.filter(
     (one) =>
       one !== leader &&
+      !isCalled(one, services) &&
       (one.command ?? one.entrypoint)?.[0] !== undefined &&
       lineOf(one) !== lineOf(leader) &&
       (sourceOf(one) === sourceOf(leader) || (!one.build && imageOf(one) === imageOf(leader))),
   );
 
-export const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
+const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
   [...entrypoint, ...command].map(({ text }) => text).join(' ');
 
 export const isPermanent = ({ restart, written }: ComposeService): boolean =>
-  /^(?:always|unless-stopped|any)$/.test(restart) || (restart === '' && 'deploy' in written);
+  ['always', 'unless-stopped', 'any'].includes(restart) || (restart === '' && 'deploy' in written);
 
 /** A worker that migrates before it starts is still a worker. */
 const lastCommand = (one: ComposeService): string =>
@@ -84,17 +92,15 @@ const lastCommand = (one: ComposeService): string =>
 
 export function runsOnce(one: ComposeService, services: readonly ComposeService[]): boolean {
   if (services.some(({ dependsOn }) => dependsOn.get(one.name) === 'service_completed_successfully')) return true;
-  if (isPermanent(one) || one.ports.length > 0) return false;
-  if (services.some((other) => other !== one && mentionsOf(one, other.environment).length > 0)) return false;
-  const isOff = /^(?:no|none|false)$/.test(one.restart) && !/work|beat|queue|sched|cron/.test(one.name);
-  return (
-    isOff || CHORE.test(one.name) || migrates(lastCommand(one)) || CHORE.test(lastCommand(one).replace(/.*\s/, ''))
-  );
+  if (isPermanent(one) || one.ports.length > 0 || isCalled(one, services)) return false;
+  const isOff = ({ restart }: ComposeService): boolean => ['no', 'none', 'false'].includes(restart);
+  // A file may turn restarts off for its web server too.
+  return (isOff(one) && !services.filter(isPublic).some(isOff)) || migrates(lastCommand(one));
 }
 
 export function releaseAmong(tasks: readonly ComposeService[], services: readonly ComposeService[]) {
   const once = tasks.filter((one) => runsOnce(one, services));
-  return once.find((one) => /migrat|prestart|release/.test(one.name) || migrates(lineOf(one))) ?? once[0];
+  return once.find((one) => migrates(lineOf(one))) ?? once[0];
 }
 
 /** The port that a proxy was told, by a label or a variable. */
@@ -108,44 +114,33 @@ export const isPublic = ({ ports, labels, environment }: ComposeService): boolea
   ports.some(({ isPublished }) => isPublished) ||
   [...labels.keys(), ...environment.keys()].some((name) => /^traefik\..*\.rule$|^caddy|^VIRTUAL_HOST$/.test(name));
 
-/** A web server that visitors reach. Where it leads is in settings of its own. */
-export const isFront = (one: ComposeService): boolean =>
-  /nginx|caddy|httpd|proxy|traefik|envoy/.test(`${one.name} ${imageOf(one)}`) &&
-  isPublic(one) &&
-  (one.build !== undefined || one.mounts.some(({ target }) => /^\/(?:etc|usr\/local)\/(?!localtime)/.test(target)));
-
-export const isUsed = (one: ComposeService, services: readonly ComposeService[]): boolean =>
-  isPublic(one) ||
-  isPermanent(one) ||
-  services.some((by) => by !== one && (by.dependsOn.has(one.name) || mentionsOf(one, by.environment).length > 0));
-
 /** A compose file declares a port, and seldom its protocol. */
 export function showsHttp(one: ComposeService, port: number | undefined, services: readonly ComposeService[]): boolean {
   const check = one.healthcheck?.map(({ text }) => text).join(' ') ?? '';
   const calls = services.flatMap(({ environment }) => mentionsOf(one, environment));
   return (
     (port !== undefined && [...WEB_PORTS, proxiedPort(one)].includes(port)) ||
-    new RegExp(`(?:http://|curl |wget )[^;|&]*:${port}\\b`).test(check) ||
+    (check.includes('http://') && check.includes(`:${port}`)) ||
     calls.some((call) => call.port === port && call.before.endsWith('http://'))
   );
 }
 
-/** It could be the app too. If the repository builds that, only another build could. */
-export const isRival = (one: ComposeService, app: ComposeService, isOwn: boolean): boolean =>
-  !isHelper(one) && !isFront(one) && (isOwn ? !!one.build && isPublic(one) : isPublic(one) || !isPublic(app));
-
-/** The higher, the more likely it is what the file of the project `app` is about. */
-export const rankOf = (one: ComposeService, services: readonly ComposeService[], app: string): number =>
-  [
-    !isHelper(one) && !runsOnce(one, services),
-    isPublic(one),
-    one.ports.some(({ target, protocol }) => protocol === 'tcp' && speaksHttp(target)),
-    one.command === undefined,
-    `${one.name} ${imageOf(one)}`.includes(app),
-    portsOf(one, []).some((port) => showsHttp(one, port, services)),
-    services.some((other) => imageOf(other) === imageOf(one) && other.dependsOn.has(one.name)),
-    services.every((other) => isProxy(other) || !other.dependsOn.has(one.name)),
-  ].reduce((sum, holds) => sum * 2 + Number(holds), 0);
+/** The services, with the one first that visitors most likely come for. */
+export function byRank(services: readonly ComposeService[]): readonly ComposeService[] {
+  const rank = (one: ComposeService): number =>
+    [
+      mayBeApp(one) && !runsOnce(one, services),
+      isPublic(one),
+      one.ports.some(({ published }) => published === 80),
+      one.build !== undefined,
+      portsOf(one, []).some((port) => showsHttp(one, port, services)),
+      // What another public service waits for is its backend.
+      !services.some((other) => isPublic(other) && !isProxy(other) && other.dependsOn.has(one.name)),
+      one.ports.length > 0,
+      one.command === undefined,
+    ].reduce((sum, holds) => sum * 2 + Number(holds), 0);
+  return services.toSorted((one, other) => rank(other) - rank(one));
+}
 
 /** Where a variable leads to a service. `port` is `undefined` if the variable names none. */
 export interface HostMention {
@@ -176,16 +171,17 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
     if (found === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];
     const [whole, , host = '', port] = found;
     const [before, after] = [text.slice(0, found.index), text.slice(found.index + whole.length)];
-    return { variable, host, port: Number(port) || (/^http:\/\/$/.test(before) ? 80 : undefined), before, after };
+    return { variable, host, port: Number(port) || (before === 'http://' ? 80 : undefined), before, after };
   });
 }
 
-/** Its TCP ports in its container, the likeliest first. Where other services call it, theirs come before its own. */
-export function portsOf(service: ComposeService, callers: readonly ComposeService[], mayGuess = false) {
+/** The TCP ports that the file names for its container, the likeliest first. */
+export function portsOf(service: ComposeService, callers: readonly ComposeService[]): readonly number[] {
   const called = callers.flatMap(({ environment }) => mentionsOf(service, environment)).map(({ port }) => port);
   const own = service.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : []));
-  const usual = Object.entries(USUAL_PORTS).find(([name]) => new RegExp(name).test(imageOf(service)))?.[1];
-  const isUsual = usual !== undefined && (own.length === 0 ? mayGuess : callers.length > 0 && own.includes(usual));
-  const all = [...called, proxiedPort(service), isUsual ? usual : undefined, ...own.filter(speaksHttp), ...own];
+  const usual = own.find((port) => port === usualPortOf(service));
+  const all = [...called, proxiedPort(service), usual, ...own.filter(speaksHttp), ...own];
   return [...new Set(all)].filter((port) => port !== undefined);
 }
+
+export const usualPortOf = (service: ComposeService): number | undefined => USUAL_PORTS[productOf(service)];

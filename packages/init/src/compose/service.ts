@@ -1,8 +1,8 @@
 // One service of a compose file, whichever syntax each key has (chapter 5 of the specification).
 import { posix } from 'node:path';
-import { expandWords } from '@idunn/kernel/dockerfile';
 import { isTable } from '../write/sections.ts';
 import { type ComposeValue, settled, unsetMark, valueOf } from './interpolate.ts';
+import { splitLine } from './split-line.ts';
 
 export type ComposeTable = Readonly<Record<string, unknown>>;
 type ComposeValues = ReadonlyMap<string, ComposeValue>;
@@ -92,13 +92,7 @@ function portsOf(written: unknown, isPublished: boolean): readonly ComposePort[]
 }
 
 const wordsOf = (value: unknown): readonly ComposeValue[] | undefined =>
-  (typeof value === 'string' ? splitWords(value) : (value as unknown[] | undefined))?.map((one) =>
-    valueOf(String(one)),
-  );
-
-/** As a shell splits them, but nothing is expanded. */
-const splitWords = (line: string): readonly string[] =>
-  expandWords(line.replaceAll('$', '\uE003'), new Map()).map((word) => word.replaceAll('\uE003', '$'));
+  (typeof value === 'string' ? splitLine(value) : (value as unknown[] | undefined))?.map((one) => valueOf(String(one)));
 
 const valuesOf = (table: unknown): ComposeValues =>
   new Map(Object.entries(tableOf(table)).map(([name, one]) => [name, valueOf(spelled(one ?? unsetMark(name)))]));
@@ -114,13 +108,16 @@ export function serviceOf(name: string, service: ComposeTable, further: readonly
   const { test, disable } = tableOf(healthcheck);
   const [form, ...check] = typeof test === 'string' ? ['CMD-SHELL', test] : listed(test);
   const aliases = Object.values(tableOf(networks)).flatMap((one) => listed(tableOf(one)['aliases']));
+  const linked = further.filter((one) => !one.startsWith(`${name}.`));
   return {
     name,
     /** The names by which the others reach it. */
     hosts: [...new Set([name, ...[container_name, hostname, ...aliases, ...further].map(textOf)])].filter((one) =>
       HOST.test(one),
     ),
-    aliases: [container_name, ...aliases].flatMap((one) => settled(valueOf(spelled(one ?? '')))?.match(HOST) ?? []),
+    aliases: [container_name, ...aliases, ...linked].flatMap(
+      (one) => settled(valueOf(spelled(one ?? '')))?.match(HOST) ?? [],
+    ),
     image: image === undefined ? undefined : valueOf(spelled(image)),
     build:
       build === undefined

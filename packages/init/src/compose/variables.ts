@@ -1,16 +1,19 @@
 // What becomes of each variable of a compose service: a slot, a value, a stored secret, or a question.
+
 import { SERVERS } from '@idunn/kernel';
-import { EXAMPLE_VALUE } from '../declared/documents.ts';
-import { COMPOSE_FILES } from '../declared/files.ts';
+import { IS_PATH } from '../asked.ts';
+import { holdsInBuild } from '../declared/image-variables.ts';
 import { storeNamedBy } from '../guess/state.ts';
-import { type AskedVariable, declaredFact, type Proposal, suspicion, type Variable } from '../model.ts';
+import { type AskedVariable, declaredFact, type Proposal, type Variable } from '../model.ts';
+import { isVariableName } from '../names.ts';
 import type { ComposeClient, OwnApp } from './clients.ts';
-import { gap } from './gaps.ts';
-import type { ComposeValue } from './interpolate.ts';
+import { leftOut } from './gaps.ts';
+import { SECRET_NAME } from './interpolate.ts';
 import { linksOf } from './links.ts';
 import type { ComposeMember } from './member.ts';
 import { mentionsOf } from './roles.ts';
 import { isSecretValue } from './secrets.ts';
+import type { ComposeService } from './service.ts';
 
 const NOTES = {
   open: ['has no value for', 'Give those that it needs with idunn env set.'],
@@ -25,13 +28,19 @@ const NOTES = {
   ],
 } as const;
 
+/** Idunn fills it in: it is an address, a login or the place of a store. */
+const hasSlot = ({ value = '' }: Partial<Variable> = {}): boolean =>
+  typeof value !== 'string' || value.includes('{state-') || value.includes('{endpoint-');
+
 export interface ComposeWiring {
   readonly file: string;
   readonly members: readonly ComposeMember[];
   readonly clients: readonly ComposeClient[];
+  /** The services that Idunn does not run. */
+  readonly unused: readonly ComposeService[];
 }
 
-/** Adds variables, secrets and links. The app's `own` proposal keeps the variables that it has settled. */
+/** Adds variables, secrets and links. The file's values replace those of the app's `own` proposal. */
 export function withVariables(
   proposal: Proposal,
   member: ComposeMember,
@@ -49,7 +58,7 @@ export function withVariables(
     asked.delete(name);
     variables.delete(name);
     if (value === null) return;
-    if (!/^(?!IDUNN_)[A-Za-z_]\w*$/.test(name)) return void notes.push(['odd', name]);
+    if (!isVariableName(name)) return void notes.push(['odd', name]);
     variables.set(name, { name, value: isSecret ? '' : value, why: `as in ${file}`, isSecret });
     if (isSecret) secrets[name] = value;
   };
@@ -61,51 +70,45 @@ export function withVariables(
     const mentions = mentionsOf(server.service, member.environment);
     for (const host of isAdmitted ? [] : [server.link, ...mentions.map((one) => one.host)])
       links[host] = { service: server.target, port };
-    for (const { variable } of isAdmitted && store !== null && !own?.isLaptop ? mentions : [])
+    for (const { variable } of isAdmitted && store !== null && !own?.isOutside ? mentions : [])
       if (!login.values.has(variable)) notes.push(['unwired', variable]);
     for (const [name, value] of [...login.values].filter(([key]) => !wired.has(key))) {
       const isLogin = /\{state-(?:url|user|password|database)/.test(value ?? '');
       if (isAdmitted || isLogin) wired.add(name);
       if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
         asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
-      // The app's own proposal knows the form that its driver takes, but not the file's parameters.
-      const isKnown = /\{state-(?!path|root)/.test(JSON.stringify(variables.get(name) ?? ''));
-      if (isAdmitted && (!isKnown || /[?&](?!sslmode=)\w+=[^{]/.test(value ?? ''))) set(name, value);
+      // The app's own proposal knows the form that its driver takes, unless the file shows it.
+      const isKnown =
+        store === 'postgres' && proposal.postgres && variables.has(name) && !member.environment.get(name)?.text;
+      if (isAdmitted && !isKnown) set(name, value);
     }
   }
-  const isShared = (name: string, value: ComposeValue): boolean =>
-    members.some(({ service, environment }) =>
-      service === member.service
-        ? false
-        : mentionsOf(service, new Map([[name, value]])).length > 0 ||
-          (isSecretValue(name, value) && [...environment.values()].some(({ text }) => text.includes(value.text))),
-    );
-  for (const [name, value] of own?.isLaptop ? [] : [...member.environment].filter(([key]) => !wired.has(key))) {
+  const isDeclared = (name: string): boolean =>
+    [member.service, ...member.tasks].some((one) => one.environment.has(name));
+  for (const [name, value] of [...member.environment].filter(([key]) => isDeclared(key) && !wired.has(key))) {
     const { text, unset, isPrivate } = value;
-    const isSecret = isSecretValue(name, value);
-    const isKept = unset === undefined && (isPrivate || text === '' ? text !== '' || !isSecret : isShared(name, value));
-    const guessed = variables.get(name);
-    const isSqlite = proposal.stores.some(
-      ({ id, kind }) => kind === 'sqlite' && guessed && storeNamedBy(guessed) === id,
-    );
-    const isGiven =
-      text !== '' && ((isSecret ? guessed?.value === text : asked.has(name)) || (hasDatabase && isSqlite));
-    if (asked.has(name) && isSecret && text !== '')
-      asked.set(name, { name, why: 'its value in Git is public', isSecret });
-    if (own !== null && !isKept && !isGiven) {
-      if (unset === undefined && text !== '' && !variables.has(name) && !asked.has(name)) notes.push(['dropped', name]);
-    } else if (unset === 'optional' && text === '' && (!isSecret || member.service.passed.includes(name)))
-      notes.push(['open', name]);
-    else if (unset !== undefined || (!isKept && EXAMPLE_VALUE.test(text)))
-      asked.set(name, { name, why: `${file} has no real value for it`, isSecret });
+    const isSecret = isSecretValue(name, value) || asked.get(name)?.isSecret === true;
+    const absent = wiring.unused.find((one) => mentionsOf(one, new Map([[name, value]])).length > 0);
+    const isBlank = unset === 'optional' && text === '';
+    const ask = (why: string): void => {
+      variables.delete(name);
+      asked.set(name, { name, why, isSecret: isSecret || SECRET_NAME.test(name) });
+    };
+    if (hasSlot(variables.get(name)) && !absent) continue;
+    // Without a container, the stack has moved the paths, and sets the variables of its language.
+    if (!member.isContainer && !isPrivate && (!holdsInBuild(name) || IS_PATH.test(text))) {
+      if (!variables.has(name)) notes.push(['dropped', name]);
+    } else if (absent) ask(`it leads to ${absent.name}, which Idunn does not run`);
+    else if (isBlank && member.service.passed.includes(name)) notes.push(['open', name]);
+    else if (unset && (!isBlank || isSecret || SECRET_NAME.test(name))) ask(`${file} takes its value from outside`);
     else {
       set(name, text, isSecret && text !== '');
+      if (isBlank) notes.push(['open', name]);
       if (name in secrets && !isPrivate) notes.push(['carried', name]);
       if (/localhost|127\.0\.0\.1|host\.docker\./.test(text)) notes.push(['local', name]);
     }
   }
-  const isTaken = own !== null && !own.isLaptop && member.isContainer && COMPOSE_FILES.test(file);
-  const added = [...variables.keys()].filter((name) => isTaken && !member.service.environment.has(name));
+  const added = [...variables.keys()].filter((name) => member.isContainer && !own?.isOutside && !isDeclared(name));
   notes.push(...added.map((name) => ['added', name] as const));
   // What the app's own proposal said of a variable, or of the SQLite file that it led to, ends with its value.
   const replaced = proposal.variables.filter((one) => variables.get(one.name) !== one);
@@ -113,20 +116,15 @@ export function withVariables(
   const gone = proposal.stores.filter(
     ({ id, kind }) => hasDatabase && kind === 'sqlite' && leadsTo(id, replaced) && !leadsTo(id, variables.values()),
   );
-  const guesses = proposal.guesses.flatMap((one) => {
-    const words = one.what.split(/,? /);
-    if (replaced.some(({ name }) => name === words[0]) || gone.some(({ path }) => words.includes(path))) return [];
-    return added.some((name) => words.includes(name)) ? suspicion(one.what, one.because) : one;
+  const guesses = proposal.guesses.filter(({ what }) => {
+    const words = what.split(' ');
+    return !replaced.some(({ name }) => name === words[0]) && !gone.some(({ path }) => words.includes(path));
   });
   for (const [kind, same] of Map.groupBy(notes, ([one]) => one)) {
-    const [what, remedy] = NOTES[kind];
-    doubts.push(
-      gap(
-        `${member.service.name} ${what} ${same.map(([, name]) => name).join(', ')}`,
-        remedy,
-        kind === 'odd' || kind === 'unwired',
-      ),
-    );
+    const [words, remedy] = NOTES[kind];
+    const what = `${member.service.name} ${words} ${same.map(([, name]) => name).join(', ')}`;
+    if (kind === 'odd' || kind === 'unwired') doubts.push(leftOut(what, remedy, true));
+    else doubts.push({ what, remedy, ...(kind === 'carried' && { isUnsafe: true }) });
   }
   const servers = clients
     .filter(({ isAdmitted }) => isAdmitted)

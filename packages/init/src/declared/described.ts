@@ -19,10 +19,8 @@ export interface Described {
   readonly base: string | null;
   readonly environment: ReadonlyMap<string, Stated<string>>;
   readonly workingDirectory: string;
-  /** Where the app was copied to. It is the working directory, unless that was moved elsewhere afterwards. */
-  readonly appDirectory: string;
-  /** The targets of `COPY` and `ADD`. */
-  readonly copies: readonly string[];
+  /** The name of the stage that is built. */
+  readonly stage: string;
   readonly ports: readonly Stated<number>[];
   readonly volumes: readonly Stated<string>[];
   readonly user?: string | undefined;
@@ -42,15 +40,12 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
   const [ports, volumes] = [[] as Stated<number>[], [] as Stated<string>[]];
   const last = new Map<string, Stated<string>>();
   let workingDirectory = '/';
-  let copiedTo = '/';
-  const copies: string[] = [];
   const take = (one: Instruction): void => {
     const where = `${file}:${one.line}`;
     if (['CMD', 'ENTRYPOINT'].includes(one.keyword) && one.text.length > COMMAND_CHARACTERS)
       throw new DockerfileFault(one.line, `its command is longer than ${COMMAND_CHARACTERS} characters`);
     const list = jsonWords(one.text);
     const words = expandWords(list?.map(quote).join(' ') ?? one.text, variables, one.line);
-    if (['COPY', 'ADD'].includes(one.keyword)) copies.push(posix.resolve(workingDirectory, words.at(-1) ?? '.'));
     switch (one.keyword) {
       case 'ARG':
         for (const [name, value] of assignments(one, variables)) {
@@ -65,9 +60,6 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
         return;
       case 'WORKDIR':
         workingDirectory = posix.resolve(workingDirectory, words.join(' '));
-        return;
-      case 'COPY':
-        if (words.at(-1)?.startsWith('/') === false) copiedTo = workingDirectory;
         return;
       case 'EXPOSE':
         ports.push(...words.flatMap(tcpPort).map((value) => ({ value, where })));
@@ -90,8 +82,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     base: base?.kind === 'image' ? base.image.repository : null,
     environment,
     workingDirectory,
-    appDirectory: posix.relative(copiedTo, workingDirectory).startsWith('..') ? copiedTo : workingDirectory,
-    copies,
+    stage: wanted.name,
     ports,
     volumes,
     user: last.get('USER')?.value,

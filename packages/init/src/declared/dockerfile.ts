@@ -11,7 +11,7 @@ import {
 import type { Facts } from '../facts.ts';
 import { isWithin } from '../paths.ts';
 import { type Described, describe } from './described.ts';
-import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS, FOR_PRODUCTION, selectsDevelopment, watches } from './files.ts';
+import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS, FOR_PRODUCTION } from './files.ts';
 import type { DeclaredBuild, DeploymentFile } from './model.ts';
 
 export const MANIFEST =
@@ -33,6 +33,7 @@ export interface FoundDockerfile {
   readonly image: Described | null;
   /** A deployment file names it, or it builds the inspected directory. Otherwise it may be another program's. */
   readonly isOfApp: boolean;
+  /** Its name says so, and no deployment file names it. */
   readonly isForDevelopment: boolean;
   /** Why it gives no image for a server, as a sentence that begins with its path. */
   readonly obstacle: string | null;
@@ -41,10 +42,9 @@ export interface FoundDockerfile {
 /** The repository's Dockerfiles, the best for a server first. */
 export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): readonly FoundDockerfile[] {
   const named = posix.join('.', platform?.build?.dockerfile ?? 'Dockerfile');
-  const isServer = platform?.laptop === undefined;
   const score = ({ path, isOfApp, isForDevelopment, image }: FoundDockerfile): number =>
     [
-      isServer && platform?.build && path === named,
+      platform?.build && path === named,
       isOfApp,
       !isForDevelopment,
       FOR_PRODUCTION.test(path),
@@ -57,25 +57,11 @@ export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): re
       (one, other) => Number(other.path === named) - Number(one.path === named) || one.path.length - other.path.length,
     )
     .slice(0, CANDIDATES)
-    .map(({ path, text }) => {
-      const { laptop, start, build: own = {} } = (path === named && platform) || {};
-      // A laptop's stage and arguments are for development.
-      if (laptop !== undefined) return examine(facts, path, text, { context: own.context }, undefined);
-      // The project publishes the stage that is named like its ready image, if that starts something.
-      const stage = own.stage ?? stagesOf(text).find((name) => platform?.image?.includes(`/${name}:`));
-      const found = examine(facts, path, text, { ...own, stage }, start);
-      return stage === own.stage || found.image?.command ? found : examine(facts, path, text, own, start);
-    })
+    .map(({ path, text }) => examine(facts, path, text, (path === named && platform?.build) || {}))
     .toSorted((one, other) => score(other) - score(one));
 }
 
-function examine(
-  facts: Facts,
-  path: string,
-  text: string,
-  build: DeclaredBuild,
-  start: string | undefined,
-): FoundDockerfile {
+function examine(facts: Facts, path: string, text: string, build: DeclaredBuild): FoundDockerfile {
   const args = new Map(
     [...(build.args ?? [])].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])),
   );
@@ -90,66 +76,36 @@ function examine(
     registries: [],
     image: null,
     isOfApp: isPlain,
-    isForDevelopment: FOR_DEVELOPMENT.test(path),
+    isForDevelopment: build.dockerfile === undefined && FOR_DEVELOPMENT.test(path),
   };
   try {
-    const { stage, read, image, development } = stageOf(path, text, build.stage, args);
+    const read = readDockerfile(text, { stage: build.stage, args, architecture: process.arch });
+    const image = describe(read, path, args);
     const copied = copiedBy(read, args);
     const files = copied.filter((one) => !/^\.git(?:\/|$)/.test(one));
-    const hasManifest = (at: string): boolean =>
-      facts.tracked.some((file) => posix.dirname(file) === at && MANIFEST.test(posix.basename(file)));
-    const fromTop = !hasManifest(folder) && (hasManifest('.') || /docker/i.test(folder));
+    const fromTop = !hasManifest(facts, folder) && (hasManifest(facts, '.') || /docker/i.test(folder));
     const usual = fromTop ? ['.', folder] : [folder, '.'];
     const contexts = build.context === undefined ? usual : [posix.join(build.context, '.')];
     const lacks = (context: string) => files.find((source) => !isInGit(facts, posix.join(context, source)));
     const context = contexts.find((one) => lacks(one) === undefined) ?? contexts[0] ?? '.';
     const bases = originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image : []));
-    const open = bases.find(({ reference }) => /PLEASE|CHANGE_?ME|REQUIRED/.test(reference));
-    const isForDevelopment = found.isForDevelopment || (development && start === undefined);
     const [obstacle = null] = [
-      isForDevelopment && `${path} is for development`,
+      found.isForDevelopment && `${path} is for development`,
       lacks(context) !== undefined && `${path} copies ${lacks(context)}, which is not in Git`,
-      open !== undefined && `${path} needs a build argument for ${open.reference}`,
       /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
     ].filter((one) => one !== false);
-    // Without a program at the top, even a laptop's file shows which folder holds the app.
-    const isOnlyApp = build.context !== undefined && !hasManifest('.');
-    const isOfApp =
-      isPlain || isOnlyApp || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
+    const isOfApp = isPlain || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
-    const all = { ...found, context, stage, registries, copied, image };
-    return { ...all, isOfApp, isForDevelopment, obstacle };
+    const all = { ...found, context, registries, copied, image };
+    return { ...all, isOfApp, obstacle };
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
     return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };
   }
 }
 
-const stagesOf = (text: string): readonly string[] =>
-  [...text.matchAll(/^FROM[ \t].*[ \t]AS[ \t]+([\w.-]+)/gim)].map(([, name = '']) => name);
-
-/** The stage that a server's file names, else the last. Another one if that is for development or starts nothing. */
-function stageOf(path: string, text: string, named: string | undefined, args: ReadonlyMap<string, string>) {
-  const names = stagesOf(text).toReversed();
-  const at = (stage: string | undefined) => {
-    const read = readDockerfile(text, { stage, args, architecture: process.arch });
-    const image = describe(read, path, args);
-    const development =
-      [FOR_DEVELOPMENT, FOR_OTHERS].some((one) => one.test(read.wanted.name)) ||
-      watches(image.command?.value ?? '') ||
-      [...image.environment].some(([name, { value }]) => selectsDevelopment(name, value));
-    return { stage, read, image, development };
-  };
-  const first = at(named);
-  if (!first.development && (named !== undefined || first.image.command !== null)) return first;
-  const others = [...names.filter((name) => FOR_PRODUCTION.test(name)), ...(first.development ? names : [])];
-  return (
-    others
-      .slice(0, CANDIDATES)
-      .map(at)
-      .find(({ image, development }) => !development && !/^(?:(?:ba)?sh)?$/.test(image.command?.value ?? '')) ?? first
-  );
-}
+export const hasManifest = ({ tracked }: Facts, folder: string): boolean =>
+  tracked.some((file) => posix.dirname(file) === folder && MANIFEST.test(posix.basename(file)));
 
 /** What the build copies from its context. Of a pattern, only the directory is certain. */
 const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, string>): readonly string[] =>

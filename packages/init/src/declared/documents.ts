@@ -35,7 +35,7 @@ export const several = <T>(item: z.ZodType<T>) =>
 export const lineOf = (words: readonly string[]): string =>
   words.map((one) => (/^[\w@%+=:,./-]+$/.test(one) ? one : `'${one.replaceAll("'", `'"'"'`)}'`)).join(' ');
 
-export const EXAMPLE_VALUE = /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i;
+const EXAMPLE_VALUE = /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i;
 
 /**
  * A variable that a server's file sets. A secret in a repository is public and an example is no real value, so the

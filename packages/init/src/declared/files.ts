@@ -1,10 +1,5 @@
-import { anyOf } from '../facts.ts';
-
 export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-][\w.-]+)?$/i;
-export const COMPOSE_FILES = anyOf(
-  /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/,
-  /^(?:contrib|docker|examples?)\/(?:.*[/.-])?(?:sqlite|postgres)[\w.-]*\.ya?ml$/,
-);
+export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
 export const SUPERVISOR_FILES = /(?:uwsgi|supervisor)[\w./-]*\.(?:ini|conf)$/;
@@ -13,6 +8,12 @@ export const IMAGE_SETTINGS = /^\.?docker\/.*(?:settings|config)[\w.-]*\.(?:json
 export const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf)$/;
 /** Where an image usually expects a volume, even if it declares none. */
 export const USUAL_VOLUME = /(?<=^|[\s:]|:\/\/\/?)\/(?:data|config|storage|uploads|downloads|db)(?=$|[\s/])/g;
+/** A volume at these paths holds nothing that the next build needs. */
+export const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
+export const LOGS = /(?:^|\/)logs?$|^\/var\/log\//;
+/** The downloads of a tool, which belong to the build. */
+export const TOOL_CACHE =
+  /(?:^|\/)(?:node_modules|\.?venv|\.cache|\.npm|\.m2|\.gradle|\.next|bundle|go\/pkg|__pycache__)(?:\/|$)/;
 
 export const IMAGE_FILES = new RegExp(`${DOCKERFILES.source}|${COMPOSE_FILES.source}`, 'i');
 export const DEPLOYMENT_FILES = new RegExp(
@@ -34,11 +35,6 @@ export const watches = (command: string): boolean =>
   /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver(?:_plus)?|watchfiles|air|go run)(?:$|[\s'])/.test(
     command.replaceAll(/--(?:no-|omit[= ]|without[= ])\S+/g, ''),
   );
-
-export const selectsDevelopment = (name: string, value: string | null): boolean =>
-  /(?:^|_)(?:ENV|ENVIRONMENT|SETTINGS_MODULE|PROFILES_ACTIVE)$/.test(name)
-    ? FOR_DEVELOPMENT.test(value ?? '') && !value?.includes('/')
-    : /(?:^|_)DEBUG$/.test(name) && /^(?:1|true|on|yes)$/i.test(value ?? '');
 
 /** A command that migrates a database, and neither resets it nor writes a new migration. */
 export const migrates = (command: string): boolean =>

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { assignments, type BuildStage, expandWords, jsonWords, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type Facts, isTracked } from '../facts.ts';
 import { type FoundDockerfile, MANIFEST } from './dockerfile.ts';
-import { TOOL_CACHE } from './index.ts';
+import { TOOL_CACHE } from './files.ts';
 import { commandsOf, type RunCommand } from './run-line.ts';
 
 /** What a build does, in paths of the repository. `cwd` is `null` in a directory that the repository does not have. */

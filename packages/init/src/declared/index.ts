@@ -1,17 +1,20 @@
+import { composeReader } from '../compose/files.ts';
 import type { Facts } from '../facts.ts';
-import { type DeploymentFiles, deploymentFiles, placesOf } from './deployments.ts';
+import { nameOfImage } from '../names.ts';
+import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
 import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
-import type { DeclaredDeployment, DeclaredVariable, DeploymentFile, Stated } from './model.ts';
+import { TEMPORARY, TOOL_CACHE } from './files.ts';
+import {
+  type DeclaredDeployment,
+  type DeclaredVariable,
+  type DeploymentFile,
+  isComposed,
+  type Stated,
+} from './model.ts';
 import { asDeploymentFile, onHost } from './on-host.ts';
 import { withoutScriptVariables } from './script-variables.ts';
 import { migrationScript } from './scripts.ts';
 
-/** A volume at these paths holds nothing that the next build needs. */
-export const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
-export const LOGS = /(?:^|\/)logs?$|^\/var\/log\//;
-/** The downloads of a tool, which belong to the build. */
-export const TOOL_CACHE =
-  /(?:^|\/)(?:node_modules|\.?venv|\.cache|\.npm|\.m2|\.gradle|\.next|bundle|go\/pkg|__pycache__)(?:\/|$)/;
 export const LOCAL_URL =
   /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\])(?::(\d+|\$\w+|\$\{[^}]*\})?)?(\/[\w./~%?=-]*)?/;
 const SERVERS = { postgres: /postg|pgvector|timescale/, mysql: /mysql|mariadb|jawsdb|cleardb/, redis: /redis|valkey/ };
@@ -28,13 +31,13 @@ const read = new WeakMap<Facts, ExistingDeployment>();
 export function deploymentOf(facts: Facts): ExistingDeployment {
   const known = read.get(facts);
   if (known !== undefined) return known;
-  const { platform, files, doubts } = deploymentFiles(facts);
+  const { server, platform, files, doubts } = deploymentFiles(facts);
   const dockerfiles = dockerfilesOf(facts, platform);
   const own = dockerfiles.find((one) => one.isOfApp && one.context === '.' && !one.isForDevelopment);
   // A service that is built from another folder is another program.
   const all = [
     ...files.filter(({ build }) => (build?.context ?? '.') === '.'),
-    ...(own ? [asDeploymentFile(own), ...placesOf(platform, own.path)] : []),
+    ...(own ? [asDeploymentFile(own)] : []),
   ];
   const written = merged(all);
   const moved = all.map((file) => onHost(facts, file, own?.image ?? null, written));
@@ -47,16 +50,27 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
   const declared = {
     ...plain,
     variables,
-    releaseCommand: plain.releaseCommand ?? migrationScript(facts),
+    releaseCommand: plain.releaseCommand ?? (server?.service ? null : migrationScript(facts)),
     doubts: [...doubts, ...unread, ...moved.flatMap((file) => file.doubts ?? [])],
   };
-  const deployment = { platform, files, doubts, dockerfiles, declared };
+  const deployment = { server, platform, files, doubts, dockerfiles, declared };
   read.set(facts, deployment);
   return deployment;
 }
 
 /** What the app's deployment files declare for a server, merged. For a build by its stack. */
 export const declaredOf = (facts: Facts): DeclaredDeployment => deploymentOf(facts).declared;
+
+/** A compose file or Kamal's file runs the app, so it names all the variables and servers that the app gets. */
+export const isComplete = (facts: Facts): boolean => deploymentOf(facts).server?.service !== undefined;
+
+/** What Compose needs to read the app's project. `null` without one. */
+export function composeSources(facts: Facts) {
+  const { platform } = deploymentOf(facts);
+  if (!platform?.project || !isComposed(platform)) return null;
+  const { name, files, sources } = platform.project;
+  return { file: platform.file, name, files, texts: sources.flatMap((path) => composeReader(facts)(path) ?? []) };
+}
 
 /** The Dockerfile that builds the app in the inspected directory, for a server. */
 export const usedDockerfile = (facts: Facts): FoundDockerfile | undefined =>
@@ -70,16 +84,14 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
     [...Map.groupBy(list, key).values()].flatMap((same) => same.slice(0, 1));
   const { file: where = '', processes = [] } = files.find((one) => one.processes?.length) ?? {};
   const variables = files.flatMap(({ file: where, variables = [], others = [] }) =>
-    variables
-      .filter((one) => !isNeedless(one, variables))
-      .map((one) => {
-        // Another service of the file has no such address here.
-        const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.written}`)
-          ? one.written?.split(/[@/:,]/)
-          : [];
-        const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
-        return { where, ...one, ...(isGone && { value: null, isRequired: !/CACHE/i.test(one.name) }) };
-      }),
+    variables.map((one) => {
+      // Another service of the file has no such address here.
+      const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.written}`)
+        ? one.written?.split(/[@/:,]/)
+        : [];
+      const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
+      return { where, ...one, ...(isGone && { value: null, isRequired: true }) };
+    }),
   );
   // An example only names a variable, so any file that says more comes first.
   const weight = (one: DeclaredVariable): number =>
@@ -102,14 +114,8 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
   };
 }
 
-/** A debugging log, or the login for a database server where the same file chooses SQLite. */
-const isNeedless = ({ name, value }: Pick<DeclaredVariable, 'name' | 'value'>, all: DeploymentFile['variables']) =>
-  (/LOG\w*LEVEL$/i.test(name) && /^(?:debug|trace)$/i.test(value ?? '')) ||
-  (/(?:^|_)(?:(?:POSTGRES\w*|MYSQL|MARIADB)_|(?:DB|DATABASE)_(?:PASS|USER|HOST|PORT))/.test(name) &&
-    all?.some((one) => /(?:DB|DATABASE)\w*=(?:better-)?sqlite3?$/i.test(`${one.name}=${one.value}`)) === true);
-
 export const serverOf = (image: string): string =>
-  Object.entries(SERVERS).find(([, pattern]) => pattern.test(image))?.[0] ?? image.replace(/^.*\/|[:@].*$/g, '');
+  Object.entries(SERVERS).find(([, pattern]) => pattern.test(image))?.[0] ?? nameOfImage(image);
 
 /** A port that a script puts into a URL, as in `':' + port + '/up'` or `:{port}/up`. */
 const COMPUTED_PORT = /(?<=:)(?:["'\\]+ *\+[^+]*\+ *["'\\]+|\{[^}]*\})(?=\/)/g;

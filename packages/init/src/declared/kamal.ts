@@ -1,10 +1,11 @@
 import { posix } from 'node:path';
 import { z } from 'zod';
-import { unsetMark } from '../compose/interpolate.ts';
+import { requiredMark } from '../compose/interpolate.ts';
 import { listed, longForm, serviceOf, tableOf } from '../compose/service.ts';
 import type { Facts } from '../facts.ts';
 import { isTable } from '../write/sections.ts';
-import { notFollowed, notScheduled, optionalText, several, shaped, table, variable, yamlOf } from './documents.ts';
+import { describeService } from './compose.ts';
+import { notFollowed, notScheduled, optionalText, several, shaped, table, yamlOf } from './documents.ts';
 import type { DeploymentFile } from './model.ts';
 
 /** Stands for the value of an ERB tag. Its code is never run. */
@@ -26,10 +27,11 @@ const accessory = z.looseObject({
   port: known,
   env: variables,
 });
+const role = z.object({ cmd: known, env: variables, options: z.unknown().optional() });
 const schema = z.object({
   primary_role: z.string().default('web'),
   // A list of hosts has no commands.
-  servers: z.record(z.string(), z.object({ cmd: known }).catch({ cmd: undefined })).catch({}),
+  servers: z.record(z.string(), role.catch(role.parse({}))).catch({}),
   service: known,
   env: variables,
   volumes: several(z.string()),
@@ -39,55 +41,70 @@ const schema = z.object({
   accessories: z.record(z.string(), accessory).nullish(),
 });
 
-export function readKamal(file: string, text: string, { tracked }: Facts): DeploymentFile {
+export function readKamal(file: string, text: string, facts: Facts): DeploymentFile {
   const plain = text.replaceAll(/<%(=?)(?:(?!<%)[^])*?%>/g, (_, prints) => (prints === '' ? '' : COMPUTED));
   const { service, primary_role, servers, env, volumes, proxy, healthcheck, builder, accessories } = shaped(
     schema,
     yamlOf(plain)[0],
   );
-  const roles = Object.entries(servers).flatMap(([name, { cmd }]) =>
-    cmd && name !== primary_role ? [[name, cmd] as const] : [],
+  const { scheduled = [], workers = [] } = Object.groupBy(
+    Object.keys(servers).filter((name) => name !== primary_role && servers[name]?.cmd),
+    (name) => (/\bcron(?:tab)?\b/.test(servers[name]?.cmd ?? '') ? 'scheduled' : 'workers'),
   );
-  const isCron = ([, command]: readonly [string, string]): boolean => /\bcron(?:tab)?\b/.test(command);
-  const scheduled = roles.filter(isCron).map(([name]) => `the role ${name}`);
-  const destinations = tracked.filter((path) => /^config\/deploy\.[\w-]+\.yml$/.test(path));
+  const destinations = facts.tracked.filter((path) => /^config\/deploy\.[\w-]+\.yml$/.test(path));
   const port = proxy?.app_port ?? healthcheck?.port;
-  const args = new Map([...(builder?.args ?? [])].filter(([, value]) => !value?.includes(COMPUTED)));
-  const app = serviceOf(primary_role, { build: {}, environment: environmentOf(env) });
-  const others = Object.entries(accessories ?? {}).map(([name, one]) => accessoryOf(name, `${service}-${name}`, one));
+  const args = environmentOf({ clear: builder?.args ?? new Map(), secret: [] });
+  const serviceFor = (name: string, expose?: string) => {
+    const { env: own, ...rest } = servers[name] ?? role.parse({});
+    const both = { clear: new Map([...env.clear, ...own.clear]), secret: [...env.secret, ...own.secret] };
+    return containerOf(name, name, {
+      ...rest,
+      build: { args },
+      restart: 'unless-stopped',
+      volumes,
+      port: expose,
+      env: both,
+    });
+  };
+  const roles = [serviceFor(primary_role, port), ...workers.map((name) => serviceFor(name))] as const;
+  const others = Object.entries(accessories ?? {}).map(([name, one]) => containerOf(name, `${service}-${name}`, one));
+  const project = { name: '', files: [file], sources: [], services: [...roles, ...others], inactive: [], top: {} };
+  const app = describeService(file, project, roles, facts);
+  const secrets = [...env.secret, ...(servers[primary_role]?.env.secret ?? [])].map(secretName);
   return {
-    file,
-    ...(others.length > 0 && {
-      project: { files: [file], services: [app, ...others], inactive: [], top: {} },
-      service: app,
-    }),
-    build: { dockerfile: builder?.dockerfile, context: builder?.context ?? '.', stage: builder?.target, args },
-    start: servers[primary_role]?.cmd,
-    processes: roles.filter((role) => !isCron(role)),
-    ports: port === undefined ? [] : [Number(port)],
+    ...app,
+    build: { ...app.build, dockerfile: builder?.dockerfile, context: builder?.context ?? '.', stage: builder?.target },
     healthPath: proxy?.healthcheck?.path ?? healthcheck?.path ?? '/up',
-    volumes: volumes.flatMap((one) => (one.endsWith(':ro') ? [] : (one.split(':')[1] ?? []))),
-    variables: [
-      // NAME:OTHER takes the value from the secret OTHER.
-      ...env.secret.map((name) => ({ ...variable(name.split(':')[0] ?? '', null, true), isSecret: true })),
-      ...[...env.clear].map(([name, value]) =>
-        value?.includes(COMPUTED) ? variable(name, null, true) : variable(name, value),
-      ),
-    ],
+    variables: (app.variables ?? []).map((one) => ({ ...one, isSecret: one.isSecret || secrets.includes(one.name) })),
     others: Object.entries(accessories ?? {}).map(([name, { image }]) => ({ name, image })),
-    doubts: [...notScheduled(file, scheduled), ...destinations.map((path) => notFollowed(`the destination ${path}`))],
+    doubts: [
+      ...(app.doubts ?? []),
+      ...notScheduled(
+        file,
+        scheduled.map((name) => `the role ${name}`),
+      ),
+      ...destinations.map((path) => notFollowed(`the destination ${path}`)),
+      ...('tags' in env ? [notFollowed(`env.tags of ${file}`)] : []),
+    ],
   };
 }
+
+/** `NAME:OTHER` takes the value from the secret OTHER. */
+const secretName = (entry: string): string => entry.split(':')[0] ?? '';
 
 /** The values of its secrets are in `.kamal/secrets`, which may run commands. */
 const environmentOf = ({ clear, secret }: z.infer<typeof variables>) =>
   Object.fromEntries([
-    ...[...clear].map(([name, value]) => [name, value?.replaceAll(COMPUTED, unsetMark(name))]),
-    ...secret.map((name) => [name.split(':')[0], null]),
+    ...[...clear].map(([name, value]) => [name, value?.replaceAll(COMPUTED, requiredMark(name))]),
+    ...secret.map((name) => [secretName(name), requiredMark(secretName(name))]),
   ]);
 
-/** An accessory as the compose service that it amounts to. The app calls it by its container's name. */
-function accessoryOf(name: string, container: string, written: z.infer<typeof accessory>) {
+/** A role or an accessory as the compose service that it amounts to. The app calls it by its container's name. */
+function containerOf(
+  name: string,
+  container: string,
+  written: Partial<z.infer<typeof accessory>> & z.infer<typeof role>,
+) {
   const { service, cmd, port, env, files, directories, volumes, options, ...rest } = written;
   const mounts = (all: unknown, lead: string, mode = '') =>
     listed(all).map((one) => {

@@ -26,8 +26,6 @@ export type DeclaredProcess = Stated<string> & { readonly name: string };
 /** What one file says about the app. Commands are shell lines, and paths are those in its container. */
 export interface DeploymentFile {
   readonly file: string;
-  /** Why the file is for a laptop. */
-  readonly laptop?: string | undefined;
   readonly build?: DeclaredBuild | undefined;
   /** The ready image that it runs. */
   readonly image?: string | undefined;
@@ -43,8 +41,6 @@ export interface DeploymentFile {
   readonly healthcheck?: { readonly value: string; readonly argv: readonly string[] } | null | undefined;
   readonly volumes?: readonly string[];
   readonly variables?: readonly Omit<DeclaredVariable, 'where'>[];
-  /** It takes further variables from a file that is not in Git. */
-  readonly hasEnvFile?: boolean;
   /** The services that run beside the app. */
   readonly others?: readonly { readonly name: string; readonly image: string }[];
   /** All its services, and the app's among them. */
@@ -52,6 +48,9 @@ export interface DeploymentFile {
   readonly service?: ComposeService | undefined;
   readonly doubts?: readonly Doubt[];
 }
+
+export const isComposed = (run: DeploymentFile | null): boolean =>
+  run?.project !== undefined && run.file !== 'config/deploy.yml';
 
 export interface DeclaredBuild {
   readonly dockerfile?: string | undefined;

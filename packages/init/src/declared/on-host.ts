@@ -14,13 +14,6 @@ import { UNKNOWN } from './shell-words.ts';
 const OF_A_SIDECAR = /^(?:LITESTREAM|LITEFS|S6|NGINX|SUPERVISORD?)_/;
 /** A further port that the app opens, and that only its container kept private. */
 const FURTHER_PORT = /(?:EXPOSE|METRICS|DEBUG|PPROF|INSPECT|ADMIN)_PORT$/;
-/** A version or a checksum, or what a step downloads. */
-const isOfTheBuild = (name: string, value: string, dockerfile: string): boolean =>
-  /_(?:VERSION|SHA\d*(?:SUM)?|CHECKSUM)$/.test(name) ||
-  (!value.startsWith('/') &&
-    (dockerfile.match(/^RUN(?:.*\\\r?\n)*.*/gm) ?? []).some(
-      (step) => /\b(?:curl|wget) -/.test(step) && step.match(/(?<=\$\{?)\w+/g)?.includes(name),
-    ));
 /** The path of a request in a script. */
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
 /** A script's login to a server does not hold here, nor does the address of a program that it starts. */
@@ -30,16 +23,14 @@ const argumentIn = (path: string): RegExp =>
   new RegExp(`(?<=[ =])${path.replaceAll(/[^\w/-]/g, '.')}(?=[ /]|$)(?!\\S*\\.(?:ya?ml|json|toml|ini|conf)\\b)`, 'g');
 
 /** What a Dockerfile says about the app in its image. */
-export const asDeploymentFile = ({ path, text, image }: FoundDockerfile): DeploymentFile => ({
+export const asDeploymentFile = ({ path, image }: FoundDockerfile): DeploymentFile => ({
   file: path,
   entrypoint: [],
   start: image?.command?.value,
   ports: image?.ports.map(({ value }) => value) ?? [],
   healthcheck: image?.healthcheck ?? undefined,
   volumes: image?.volumes.map(({ value }) => value) ?? [],
-  variables: [...(image?.environment ?? [])].flatMap(([name, { value }]) =>
-    isOfTheBuild(name, value, text) ? [] : variable(name, value),
-  ),
+  variables: [...(image?.environment ?? [])].map(([name, { value }]) => variable(name, value)),
 });
 
 /** Translates a file's commands and paths from its container to a release that runs without one. */

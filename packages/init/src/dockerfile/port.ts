@@ -1,62 +1,73 @@
+import { HIDDEN } from '../compose/secrets.ts';
 import { type Described, tcpPort } from '../declared/described.ts';
 import { isPlainCheck, LOCAL_URL, pathOf } from '../declared/index.ts';
-import type { Stated } from '../declared/model.ts';
+import { type DeploymentFile, isComposed, type Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import { ACCEPTS_CONNECTIONS, ANY_ANSWER, guessHost, namedHealth } from '../guess/health.ts';
-import { type Doubt, declaredFact, type Guess, type ProposedHealth, suspicion, type Wishes } from '../model.ts';
-import { type Findings, isComposed } from './find.ts';
-import type { Known } from './known.ts';
+import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
+import { nameOfImage } from '../names.ts';
 
 /** Base images that listen on a port which the Dockerfile does not mention. */
-const SERVERS: readonly (readonly [RegExp, number])[] = [
-  [/\/(?:nginx-unprivileged|tomcat|jetty)$/, 8_080],
-  [/\/(?:nginx|httpd|caddy|wordpress)$/, 80],
-];
+const BASE_PORTS: Readonly<Record<string, number>> = {
+  'nginx-unprivileged': 8_080,
+  tomcat: 8_080,
+  jetty: 8_080,
+  nginx: 80,
+  httpd: 80,
+  caddy: 80,
+  wordpress: 80,
+};
 const FALLBACK_PORT = 8_080;
 const PORT_WORD = /(?:--port[= ]|\s-p ?|(?:0\.0\.0\.0|\[::\]|\s):)(\d{2,5})\b/;
 
 /** A value with the evidence for it. */
-export interface Reasoned<T> {
+interface Reasoned<T> {
   readonly value: T;
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
 }
 
-function healthcheckOf({ service }: Findings, { healthcheck }: Described): Described['healthcheck'] {
-  return service?.healthcheck === undefined
-    ? healthcheck
-    : service.healthcheck && { ...service.healthcheck, where: service.file };
+function healthcheckOf(run: DeploymentFile | null, image: Described | null): Described['healthcheck'] {
+  if (run?.healthcheck === undefined) return image?.healthcheck ?? null;
+  return run.healthcheck && { ...run.healthcheck, where: run.file };
 }
 
-export function portOf(found: Findings, image: Described): Reasoned<number> {
-  const { service, declared } = found;
-  const where = service?.file ?? '';
-  const within = (said: Stated<string> | null | undefined, pattern: RegExp): readonly Stated<number>[] =>
-    said ? tcpPort(pattern.exec(said.value)?.[1] ?? '').map((value) => ({ ...said, value })) : [];
-  const own = declared.variables.find(({ name }) => name === 'PORT')?.value;
-  const command = service?.start ? { value: service.start, where } : image.command;
+const portsOf = (run: DeploymentFile | null, image: Described | null): readonly Stated<number>[] =>
+  run?.ports?.length ? run.ports.map((value) => ({ value, where: run.file })) : (image?.ports ?? []);
+
+/** Among several ports, the health check, the command or `PORT` shows the one to serve. */
+export function namedPort(run: DeploymentFile | null, image: Described | null): Stated<number> | undefined {
+  const named = portsOf(run, image);
+  if (image === null) return named[0];
+  const within = (said: Stated<string> | null | undefined, pattern?: RegExp): readonly Stated<number>[] =>
+    said ? tcpPort(pattern?.exec(said.value)?.[1] ?? said.value).map((value) => ({ ...said, value })) : [];
+  const own = run?.variables?.find(({ name }) => name === 'PORT')?.value;
   const hints = [
-    ...within(healthcheckOf(found, image), LOCAL_URL),
-    ...within(command, PORT_WORD),
-    ...within(own ? { value: own, where } : image.environment.get('PORT'), /(.*)/),
+    ...within(healthcheckOf(run, image), LOCAL_URL),
+    ...within(run?.start ? { value: run.start, where: run.file } : image.command, PORT_WORD),
+    ...within(own ? { value: own, where: run.file } : image.environment.get('PORT')),
   ];
-  const named = service?.ports?.length ? service.ports.map((value) => ({ value, where })) : image.ports;
-  const ports = [...new Set(named.map(({ value }) => value))];
-  const chosen =
+  const usual = BASE_PORTS[nameOfImage(image.base ?? '')];
+  return (
     hints.flatMap(({ value }) => named.find((one) => one.value === value) ?? [])[0] ??
     named.find(({ value }) => value !== 443 && value !== 22) ??
     hints[0] ??
-    SERVERS.flatMap(([name, value]) => (name.test(image.base ?? '') ? { value, where: `${image.base}` } : []))[0];
+    (usual === undefined ? named[0] : { value: usual, where: `${image.base}` })
+  );
+}
+
+export function portOf(run: DeploymentFile | null, image: Described | null): Reasoned<number> {
+  const chosen = namedPort(run, image);
   if (chosen === undefined) {
     const what = `nothing names its port, so it must listen on PORT, which is ${FALLBACK_PORT}`;
     const remedy = 'If it has another, add EXPOSE to the Dockerfile or correct port in the recipe.';
     return { value: FALLBACK_PORT, guesses: [], doubts: [{ what, remedy }] };
   }
-  const { value } = chosen;
-  // Compose ignores EXPOSE, so a wrong one goes unnoticed.
-  const isOpen = isComposed(found) && chosen.where !== where && hints.every((one) => one.value !== value);
-  const what = `it listens on port ${value}, in a network of its own`;
-  const guess = (isOpen ? suspicion : declaredFact)(what, `${isOpen ? 'only ' : ''}${chosen.where} says so`);
+  const { value, where } = chosen;
+  // The translation of a compose file speaks of its ports itself.
+  if (isComposed(run)) return { value, guesses: [], doubts: [] };
+  const ports = [...new Set(portsOf(run, image).map((one) => one.value))];
+  const guess = declaredFact(`it listens on port ${value}, in a network of its own`, `${where} says so`);
   const doubt = {
     what: `it has the ports ${ports.join(', ')}, and only ${value} is served`,
     remedy: 'To serve another one, correct port in the recipe.',
@@ -64,8 +75,13 @@ export function portOf(found: Findings, image: Described): Reasoned<number> {
   return { value, guesses: [guess], doubts: ports.length > 1 ? [doubt] : [] };
 }
 
-export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings }: Known): Reasoned<ProposedHealth> {
-  const check = healthcheckOf(found, image);
+export function healthOf(
+  facts: Facts,
+  wishes: Wishes,
+  run: DeploymentFile | null,
+  image: Described | null,
+): Reasoned<ProposedHealth> {
+  const check = healthcheckOf(run, image);
   const byCommand =
     check?.argv[0] === undefined
       ? null
@@ -74,13 +90,18 @@ export function healthOf(facts: Facts, wishes: Wishes, { found, image, settings 
           guesses: [declaredFact('it is healthy while its health check passes', `${check.where} has one`)],
           doubts: wishes.tcp ? [] : [{ what: 'it is served as HTTP', remedy: 'Use --tcp if it does not speak HTTP.' }],
         };
-  if (wishes.tcp) return byCommand ?? { ...ACCEPTS_CONNECTIONS, doubts: [] };
-  const host = guessHost(facts)?.host;
+  if (wishes.tcp) return byCommand ?? { ...ACCEPTS_CONNECTIONS, ...(isComposed(run) && { guesses: [] }), doubts: [] };
+  const host = image && guessHost(facts)?.host;
   const http = { kind: 'http', ...(host && { host }) } as const;
-  const own = check && pathOf(check.value);
-  const path = found.declared.healthPath ?? (own ? { ...check, value: own } : null);
-  const isMore = isComposed(found) && check !== null && !isPlainCheck(check.value);
-  const named = isMore ? namedHealth(wishes, null) : namedHealth(wishes, path, settings.health);
+  // Only a check that does nothing but ask for a path can be replaced by Idunn's own request.
+  const isPlain = check !== null && isPlainCheck(check.value) && !check.value.includes(HIDDEN);
+  const own = isPlain && (image !== null || byCommand === null) ? pathOf(check.value) : undefined;
+  const path = run?.healthPath
+    ? { value: run.healthPath, where: run.file }
+    : check && own
+      ? { ...check, value: own }
+      : null;
+  const named = namedHealth(wishes, path);
   if (named !== undefined) {
     const guess = declaredFact(`${named.value.path} answers while it is healthy`, named.because);
     return { value: { ...http, ...named.value }, guesses: [guess], doubts: [] };

@@ -1,32 +1,28 @@
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
-import { withAskedVariables } from '../asked.ts';
+import { generatedSecret } from '../asked.ts';
+import { memberOf, withTasks } from '../compose/member.ts';
+import { tasksBeside } from '../compose/roles.ts';
+import type { Described } from '../declared/described.ts';
+import { developmentDoubts } from '../declared/development.ts';
+import type { FoundDockerfile } from '../declared/dockerfile.ts';
 import { notFollowed } from '../declared/documents.ts';
-import { deploymentOf } from '../declared/index.ts';
+import { linesOf } from '../declared/entry.ts';
+import { deploymentOf, type ExistingDeployment, merged, serverOf } from '../declared/index.ts';
+import type { DeclaredDeployment } from '../declared/model.ts';
+import { fileBehind } from '../declared/shell.ts';
 import type { Facts } from '../facts.ts';
 import { frameworksOf, settingsOf } from '../frameworks/index.ts';
-import { readVariables } from '../guess/environment.ts';
+import { guessProcesses, guessReleaseCommand, says } from '../guess/processes.ts';
 import { reachedBy } from '../guess/reach.ts';
+import { ALONE, type Started } from '../guess/started.ts';
 import { isDatabaseDoubt, serverDoubts } from '../guess/state-signs.ts';
-import { withUploads } from '../guess/uploads.ts';
-import {
-  type AnyProposal,
-  type Doubt,
-  declaredFact,
-  type Guess,
-  type Proposal,
-  suspicion,
-  type Wishes,
-} from '../model.ts';
+import { type AnyProposal, type Doubt, declaredFact, type Guess, type Proposal, type Wishes } from '../model.ts';
+import { isVariableName } from '../names.ts';
 import { decidePostgres, withDatabase } from '../postgres/database.ts';
-import { storesOf } from '../stores.ts';
-import { databasesOf } from './databases.ts';
-import { type Findings, findingsOf, leftOut, unusedStart } from './find.ts';
-import { healthOf, portOf } from './port.ts';
-import { needOfRoot, rootFindings } from './root.ts';
-import { tasksOf, wordsInImage } from './tasks.ts';
-import { settledVariables, variablesOf } from './variables.ts';
-import { volumesOf } from './volumes.ts';
+import { IN_IMAGE, proposeContainer, wordsInImage } from './container.ts';
+import { withQuestions } from './questions.ts';
 
+const RUNS_PROCFILE = /\b(?:Procfile|foreman|honcho|overmind|hivemind|goreman)\b/;
 const START_ENGINE =
   'Start Podman (systemctl enable --now podman.socket) or Docker, or name its socket as containers.socket in ' +
   'fleet.toml.\nA server that has neither needs one first: apt-get install docker.io, as root.';
@@ -48,10 +44,6 @@ export function chooseBuilder(
   const candidates = ofApp.length > 0 || (byStack.ok && !isAsked) ? ofApp : dockerfiles;
   const usable = candidates.filter(({ obstacle }) => obstacle === null);
   const dockerfile = usable[0] ?? candidates[0];
-  const ready =
-    platform?.image === undefined
-      ? ''
-      : ` To run the ready image of ${platform.file}, commit a Dockerfile with the line FROM ${platform.image}.`;
   const stack = (guesses: readonly Guess[], doubts: readonly Doubt[] = []): Answer<AnyProposal> => {
     if (!byStack.ok) return byStack;
     const { value } = byStack;
@@ -62,21 +54,21 @@ export function chooseBuilder(
         ...doubts,
         ...value.doubts,
         ...declared.doubts,
-        ...unusedStart(declared, value),
-        ...leftOut(deployment, 'postgres' in value),
+        ...(value.kind === 'static' ? [] : developmentDoubts(value)),
+        ...otherServices(deployment, 'postgres' in value),
       ],
     });
   };
   const mayUseStack = !isAsked && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');
   if (dockerfile === undefined) {
     const [unusable] = deployment.doubts.filter(({ what }) => what.includes(' is not used: '));
-    if (mayUseStack || (!isAsked && unusable === undefined && ready === '')) return stack([]);
+    if (mayUseStack || (!isAsked && unusable === undefined)) return stack([]);
     if (unusable !== undefined) return declined('init-unrecognised', unusable.what, unusable.remedy);
-    return declined('init-unrecognised', 'Git tracks no Dockerfile here', `Commit a Dockerfile.${ready}`);
+    return declined('init-unrecognised', 'Git tracks no Dockerfile here', `Commit a Dockerfile.`);
   }
   const { path, image, obstacle } = dockerfile;
   if (image === null || (obstacle !== null && !isAsked)) {
-    const remedy = `To use a Dockerfile, commit one that builds the app for a server.${ready}`;
+    const remedy = `To use a Dockerfile, commit one that builds the app for a server.`;
     if (mayUseStack) return stack([], [{ what: `${obstacle}, so the app is not built as an image`, remedy }]);
     return declined('init-unrecognised', obstacle ?? '', `${remedy} Or do without: idunn init --builder stack.`);
   }
@@ -98,7 +90,7 @@ export function chooseBuilder(
       '(apt-get install docker.io, as root), and run idunn init --overwrite.';
     return stack([], [{ what, remedy }]);
   }
-  const proposal = proposeImage(reachedBy(facts, []), wishes, target, findingsOf(deployment, dockerfile, image));
+  const proposal = proposeImage(reachedBy(facts, []), wishes, target, dockerfile, image);
   const rivals = usable
     .slice(1)
     .filter((one) => one.image?.ports.length)
@@ -106,105 +98,102 @@ export function chooseBuilder(
   const why = byStack.ok ? '' : `, and the app cannot be built without one: ${byStack.refusal.reason}`;
   const doubts = [
     !answers && { what: `no container engine answers at ${socket}${why}`, remedy: START_ENGINE },
-    obstacle !== null && { what: obstacle, remedy: `Correct it before the first deployment.${ready}` },
-    platform !== null &&
-      platform.laptop === undefined &&
+    obstacle !== null && { what: obstacle, remedy: `Correct it before the first deployment.` },
+    deployment.server !== null &&
       deployment.files.some(({ file }) => file === 'Procfile') &&
-      notFollowed(`beside ${platform.file}, Procfile`),
+      notFollowed(`beside ${deployment.server.file}, Procfile`),
     rivals.length > 0 &&
       path !== (platform?.build?.dockerfile ?? 'Dockerfile') && {
         what: `is ${path} the Dockerfile of the app? It was taken, and not ${rivals.join(', ')}`,
         remedy: 'To build another one, correct image in the recipe.',
       },
   ].filter((one) => one !== false);
-  const left = [...deployment.doubts, ...leftOut(deployment, proposal.postgres !== undefined)];
+  const left = [...deployment.doubts, ...otherServices(deployment, proposal.postgres !== undefined)];
   return answered({ ...proposal, doubts: [...doubts, ...proposal.doubts, ...left] });
 }
 
-function proposeImage(facts: Facts, wishes: Wishes, target: string, found: Findings): Proposal {
-  const { dockerfile, image, service } = found;
-  const { context, stage, args, registries } = dockerfile;
-  const decided = decidePostgres(facts, wishes, settledVariables(found));
-  const settings = settingsOf(frameworksOf(facts), facts, { ...decided, builder: 'dockerfile' });
-  const { postgres } = settings;
-  const asked = readVariables(facts);
-  const usual = withUploads(facts, storesOf(facts, settings, asked, target), []).stores;
-  const known = { found, image, settings, readVariables: asked, stores: usual };
-  const databases = databasesOf(known);
-  const [port, health] = [portOf(found, image), healthOf(facts, wishes, known)];
-  const volumes = volumesOf(facts, wishes, known, databases.value.stores);
-  const variables = variablesOf(known, databases.value.variables);
-  const { stores, scratch } = volumes.value;
-  const own = service?.isNative === true ? undefined : service?.start;
-  const words = wishes.start.length > 0 ? wishes.start : own === undefined ? [] : wordsInImage(own);
-  const { entrypoint } = service ?? {};
-  const start =
-    words.length > 0 || entrypoint
-      ? {
-          value: [...(entrypoint ?? []), ...words].join(' '),
-          where: wishes.start.length > 0 ? 'your command' : service?.file,
-        }
-      : (image.command ?? { value: 'the command of its base image', where: `no CMD in ${dockerfile.path}` });
-  const isUnstarted = words.length === 0 && !entrypoint && image.command === null;
-  const chosen = service?.build?.dockerfile === dockerfile.path ? `${service.file} names it` : 'Git tracks it';
-  const ofRoot = needOfRoot(facts, image, start.value);
-  const guesses: Guess[] = [
-    declaredFact(
-      `it is built from ${stage === undefined ? '' : `the stage ${stage} of `}${dockerfile.path}`,
-      `${chosen}; --builder stack builds without it`,
-    ),
-    (isUnstarted ? suspicion : declaredFact)(`it is started by ${start.value}`, start.where ?? ''),
-  ];
+/** The services that nothing replaces, unless their file is translated. */
+const otherServices = ({ platform, files }: ExistingDeployment, hasPostgres: boolean): readonly Doubt[] =>
+  [...new Set([platform ?? [], files].flat())].flatMap(({ file, others = [] }) => {
+    const left = others.filter(({ image }) => !hasPostgres || serverOf(image) !== 'postgres');
+    const names = left.map(({ name, image }) => `${name} (${image})`).join(', ');
+    const what = `${file} also has ${names}, which Idunn does not run`;
+    const remedy = 'Run those that the app needs yourself, and give it their addresses with idunn env set.';
+    return left.length === 0 ? [] : { what, remedy, about: { servicesOf: file } };
+  });
+
+/** The app's image as a service without parts. */
+function proposeImage(facts: Facts, wishes: Wishes, target: string, dockerfile: FoundDockerfile, image: Described) {
+  const { server, files } = deploymentOf(facts);
+  // Beside a file that says how the image is run, a Procfile belongs to another deployment.
+  const own = server === null ? files.filter(({ file }) => file === 'app.json' || file === 'Procfile') : [server];
+  const declared = merged(own);
+  const run = server ?? own.find(({ file }) => file === 'app.json') ?? null;
+  const container = proposeContainer(facts, wishes, target, run, dockerfile);
+  const variables = declared.variables.flatMap(({ name, value, where, isGenerated }) => {
+    if (isGenerated) return generatedSecret(name, `as in ${where}`);
+    return value === null || !isVariableName(name) ? [] : { name, value, why: `as in ${where}` };
+  });
+  const asked = declared.variables
+    .filter(({ value, isRequired, isGenerated }) => value === null && isRequired && !isGenerated)
+    .map(({ name, where, isSecret }) => ({ name, why: `${where} requires it`, isSecret }));
+  // Idunn chooses the login on a declared server, and the code shows which variables take it.
+  const decided = decidePostgres(facts, { ...wishes, builder: 'dockerfile' }, []);
+  const { postgres } = settingsOf(frameworksOf(facts), facts, decided);
+  const servers = serverDoubts(facts, container.stores, postgres !== null, []);
+  const doubts = [...container.doubts, ...servers];
+  const served = withDatabase({ ...container, variables, asked, doubts }, postgres, wishes);
   const hasServer = postgres !== null || wishes.hasServer === true;
-  const hasState = stores.length > 0 || hasServer;
-  const servers = serverDoubts(facts, stores, postgres !== null, settings.doubts);
-  const isElsewhere = !hasServer && [...servers, ...settings.doubts].some(isDatabaseDoubt);
-  const tasks = tasksOf(facts, known, start.value, hasState && !isElsewhere);
-  const parts = [rootFindings(facts, ofRoot, target), port, health, databases, volumes, variables];
-  const proposal: Proposal = {
-    kind: 'dockerfile',
-    name: target,
-    target,
-    image: {
-      dockerfile: dockerfile.path,
-      context,
-      ...(stage === undefined ? {} : { stage }),
-      args: Object.fromEntries(args),
-      ...(entrypoint?.length ? { entrypoint } : {}),
-      port: port.value,
-      ...(ofRoot !== null && { needsRoot: true }),
-      registries,
-    },
-    steps: [],
-    artifacts: [],
-    service: { artifact: '', path: null, interpreter: null, ...(scratch.length === 0 ? {} : { scratch }) },
-    args: words.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value))),
-    several: null,
-    brought: null,
-    ...tasks,
-    health: health.value,
-    stores,
-    schema: `${target}/1`,
-    capabilities: [],
-    ...variables.value,
-    singleProcess: false,
-    guesses: [...guesses, ...parts.flatMap((part) => part.guesses), ...tasks.guesses],
-    doubts: [
-      ...parts.flatMap((part) => part.doubts),
-      ...servers,
-      ...stateDoubts(hasState, wishes),
-      ...settings.doubts,
-      ...tasks.doubts,
-    ],
-  };
-  return withAskedVariables(facts, withDatabase(proposal, postgres, wishes), wishes, image.environment);
+  const hasState = hasServer || (container.stores.length > 0 && !servers.some(isDatabaseDoubt));
+  const { project, service } = server ?? {};
+  const member =
+    project && service && memberOf([service, ...tasksBeside(service, project.services)], project, facts, target, true);
+  const whole = member ? withTasks(served, member, hasState) : withCommands(facts, served, declared, image, hasState);
+  return withQuestions(
+    facts,
+    { ...whole, doubts: [...developmentDoubts(whole, image), ...whole.doubts] },
+    wishes,
+    image,
+  );
 }
 
-function stateDoubts(hasState: boolean, wishes: Wishes): readonly Doubt[] {
-  const remedy =
-    'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
-  if (wishes.stores.some(({ kind }) => kind === 'sqlite')) {
-    return [{ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy }];
-  }
-  return hasState ? [] : [{ what: 'no volume is named, so all that it writes is lost at each start', remedy }];
+/** Adds the workers and the release command that a Procfile or a platform's file has as shell lines. */
+function withCommands(
+  facts: Facts,
+  proposal: Proposal,
+  { processes, releaseCommand: line }: Pick<DeclaredDeployment, 'processes' | 'releaseCommand'>,
+  image: Described,
+  hasState: boolean,
+): Proposal {
+  const inImage = (command: string): Started => ({
+    ...ALONE,
+    service: IN_IMAGE,
+    args: wordsInImage(command),
+    language: null,
+  });
+  const start = image.command?.value ?? '';
+  const run = [
+    start,
+    ...start
+      .split(' ')
+      .flatMap((word) => fileBehind(facts, word) ?? [])
+      .flatMap(linesOf),
+  ].join('\n');
+  // The image's own command may start its workers.
+  const workers = processes.filter(
+    ({ value, where }) => !run.includes(value) && !(where === 'Procfile' && RUNS_PROCFILE.test(run)),
+  );
+  const further = guessProcesses(facts, inImage(start), workers, ({ value }) => inImage(value));
+  const found = line && { started: inImage(line.value), because: says('release', line) };
+  const { releaseCommand, guesses, doubts } = guessReleaseCommand(facts, found, hasState);
+  // A platform's command replaces only CMD, and a Procfile's line is whole.
+  const { server } = deploymentOf(facts);
+  const entry = server !== null && server.isNative !== true && image.entrypoint !== null && { usesEntrypoint: true };
+  return {
+    ...proposal,
+    processes: further.processes.map((one) => ({ ...one, ...entry })),
+    ...(releaseCommand && { releaseCommand: { ...releaseCommand, ...entry } }),
+    guesses: [...proposal.guesses, ...guesses, ...further.guesses],
+    doubts: [...proposal.doubts, ...doubts, ...further.doubts],
+  };
 }

@@ -54,6 +54,7 @@ function programOf(facts: Facts, program: string, rest: readonly string[]): Star
   if (isInterpreter(program)) return interpreted(facts, program, rest);
   if (path.startsWith(LINKS)) return fromNpm(facts, path.slice(LINKS.length), rest);
   if (program.includes('/')) return program.startsWith('/') ? null : binary(path, rest);
+  if (OF_THE_SYSTEM.has(program)) return null;
   if (mayComeFromNpm(facts, program)) return fromNpm(facts, program, rest);
   return interpreted(facts, program, rest);
 }
@@ -81,6 +82,14 @@ const binary = (path: string, args: readonly string[]): Started => ({
 
 /** The directory where npm links the programs of dependencies. They are Node scripts. */
 const LINKS = 'node_modules/.bin/';
+
+/** Commands of the shell and of every server, which no package brings. A line that ends in one runs as it is. */
+const OF_THE_SYSTEM: ReadonlySet<string> = new Set(
+  (
+    ': . [ cd echo eval exit export false kill printf pwd set test trap true unset wait awk cat chmod cp curl date ' +
+    'find git grep ln ls make mkdir mv mysql psql redis-cli rm rsync sed sleep sqlite3 tail tar tee touch wget'
+  ).split(' '),
+);
 
 /** The names of a package's programs are not known before it is installed. */
 function mayComeFromNpm(facts: Facts, program: string): boolean {

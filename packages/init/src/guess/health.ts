@@ -1,7 +1,7 @@
 import { FOR_DEVELOPMENT, FOR_OTHERS } from '../declared/files.ts';
 import type { Stated } from '../declared/model.ts';
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
-import { declaredFact, type Variable, type Wishes } from '../model.ts';
+import { declaredFact, type Wishes } from '../model.ts';
 
 /** What passes a check that a deployment file declares. `curl --fail`, `wget` and Render accept a redirect. */
 const SUCCESS_OR_REDIRECT = [200, 204, 301, 302, 303, 307, 308];
@@ -13,31 +13,13 @@ export const ACCEPTS_CONNECTIONS = {
   guesses: [declaredFact('it is healthy while it accepts connections, in any protocol', 'you said --tcp')],
 } as const;
 
-const PREFIX = /(?:API|URL|PATH|ROUTE)_?PREFIX$|(?:BASE|CONTEXT|SUB|URL|ROOT)_?PATH$|BASE_?URL$|URL_ROOT$/;
-
 type UsualHealth = { readonly path: string; readonly because: string };
 
 /** The user's health path, else that of a deployment file, else the framework's. */
-export function namedHealth(
-  { health }: Wishes,
-  declared: Stated<string> | null,
-  usual?: UsualHealth,
-  given: readonly Variable[] = [],
-) {
+export function namedHealth({ health }: Wishes, declared: Stated<string> | null, usual?: UsualHealth) {
   if (health !== null) return { value: { path: health }, because: 'you said --health' };
   if (declared === null) return usual && { value: { path: usual.path }, because: usual.because };
-  const because = `${declared.where} names it`;
-  // A file's own check agrees with its own prefix, but not with that of another file.
-  const prefix = given.find(
-    ({ name, value, why }) =>
-      PREFIX.test(name) &&
-      typeof value === 'string' &&
-      value.startsWith('/') &&
-      !declared.value.startsWith(value) &&
-      why !== `as in ${declared.where}`,
-  );
-  const untried = prefix && `${because}, but ${prefix.name} may move the health path`;
-  return { value: { path: declared.value, status: SUCCESS_OR_REDIRECT }, because, untried };
+  return { value: { path: declared.value, status: SUCCESS_OR_REDIRECT }, because: `${declared.where} names it` };
 }
 
 const LISTENS = anyOf(

@@ -36,8 +36,12 @@ export function argvOf(
     ([one, value]) => holdsInBuild(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
   );
   const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
-  if (set.length === 0 && isAllowed && !mayFail && tools.length === 0) return argv;
-  const own = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0]) ? ['node_modules/.bin', ...programs] : [];
+  // In an image, every command finds the programs that were installed. npm and its like add their own.
+  const installed = programs.filter((one) => !isAllowed || !one.endsWith('node_modules/.bin'));
+  const own = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
+    ? ['node_modules/.bin', ...programs]
+    : installed;
+  if (set.length + own.length + tools.length === 0 && isAllowed && !mayFail) return argv;
   const folders = [...new Set([...own, ...tools])].map((one) => `$PWD/${one}:`).join('');
   const path = folders === '' ? [] : [`PATH="${folders}$PATH"`];
   const exported = [...set.map(([one, value]) => `${one}=${quotedWord(value)}`), ...path].join(' ');

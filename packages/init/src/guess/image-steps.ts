@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
 import { DockerfileFault } from '@idunn/kernel/dockerfile';
+import { TOOL_CACHE } from '../declared/files.ts';
 import { followImage, locate, type StageLayout } from '../declared/image-build.ts';
 import { holdsInBuild } from '../declared/image-variables.ts';
-import { deploymentOf, TOOL_CACHE } from '../declared/index.ts';
+import { deploymentOf } from '../declared/index.ts';
 import { type Facts, isTracked } from '../facts.ts';
 import { type BuildStep, type Doubt, type Language, suspicion } from '../model.ts';
 import { isWithin } from '../paths.ts';

@@ -124,7 +124,10 @@ function run(state: Translation, one: ClassifiedCommand): void {
     pending.shift();
   const hasTools = state.steps.some(({ id }) => id.startsWith('tools-'));
   const tools = hasTools ? [posix.relative(`/${one.cwd}`, `/${state.app}/${TOOLS}/bin`)] : [];
-  add(state, 'run', argvOf(one, cwd === '.' ? programs : [], tools), cwd);
+  // pip installs its programs for every directory, and npm only for its package's.
+  const found = cwd === '.' || language === 'python' ? programs : [];
+  const fromHere = found.map((path) => posix.relative(`/${one.cwd ?? ''}`, `/${state.app}/${path}`));
+  add(state, 'run', argvOf(one, fromHere, tools), cwd);
 }
 
 function arrange(state: Translation, one: ClassifiedCommand, at: number): void {

@@ -4,6 +4,7 @@ import type { Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import type { FrameworkSettings } from '../frameworks/framework.ts';
 import { type Doubt, declaredFact, type Guess, type Proposal, type ProposedProcess, suspicion } from '../model.ts';
+import { processIdOf } from '../names.ts';
 import { startedBy, startedByLine } from './follow.ts';
 import { said } from './launched.ts';
 import { wordFrom } from './placeholders.ts';
@@ -42,10 +43,7 @@ export function guessProcesses(
   for (const worker of workers) {
     const { name } = worker;
     const because = says(name, worker);
-    const id = name
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9]+/g, '-')
-      .replace(/^main$/, 'main-process');
+    const id = processIdOf(name);
     const started = startOf(worker);
     // The user chose this entry as the service.
     if (isDeepStrictEqual([started.service, started.args], [service.service, service.args])) continue;

@@ -1,4 +1,4 @@
-import { declaredOf, deploymentOf, LOGS, TEMPORARY } from '../declared/index.ts';
+import { declaredOf, isComplete } from '../declared/index.ts';
 import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
 import type { Doubt, Store } from '../model.ts';
 import { dependenciesOf, findDependency } from './dependencies.ts';
@@ -15,16 +15,16 @@ const SQLITE_CODE = anyOf(
   /["'`](?:jdbc:)?sqlite(?:\+\w+)?:|^sqlalchemy\.url\s*=\s*sqlite|^\s*adapter:\s*sqlite3/,
 );
 
-const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: RegExp])[] = [
+const SERVERS: readonly (readonly [name: string, drivers: RegExp, declaredAs: string])[] = [
   [
     'PostgreSQL',
     packages('pg pg-promise postgres *postgresql psycopg* asyncpg tokio-postgres */lib/pq */pgx* @neondatabase/*'),
-    /^postg/,
+    'postgres',
   ],
-  ['MySQL', packages('*mysql* mariadb* trilogy @planetscale/database'), /^(?:mysql|mariadb)/],
-  ['MongoDB', packages('*mongo* motor'), /^mongo/],
-  ['Redis', packages('*redis *redis/* redis-* valkey sidekiq bull bullmq'), /^(?:redis|valkey)/],
-  ['SQL Server', packages('*mssql* tedious tiny_tds'), /^mssql/],
+  ['MySQL', packages('*mysql* mariadb* trilogy @planetscale/database'), 'mysql'],
+  ['MongoDB', packages('*mongo* motor'), 'mongo'],
+  ['Redis', packages('*redis *redis/* redis-* valkey sidekiq bull bullmq'), 'redis'],
+  ['SQL Server', packages('*mssql* tedious tiny_tds'), 'mssql'],
 ];
 
 const UPLOADS = packages('multer formidable express-fileupload @fastify/multipart carrierwave shrine flask-uploads');
@@ -62,12 +62,16 @@ function isIndirect(facts: Facts, drivers: RegExp): boolean {
     );
 }
 
-/** The database servers that the program has a driver for, or that its deployment files declare. */
+/** The database servers that the deployment files declare. Unless those are complete, a driver counts too. */
 export function serverSigns(facts: Facts): readonly { name: string; because: string; isDeclared: boolean }[] {
   const { servers } = declaredOf(facts);
   return SERVERS.flatMap(([name, drivers, declaredAs]) => {
-    const declared = servers.find(({ value }) => declaredAs.test(value));
-    const because = declared ? `${declared.where} names it` : isIndirect(facts, drivers) ? null : named(facts, drivers);
+    const declared = servers.find(({ value }) => value.startsWith(declaredAs));
+    const because = declared
+      ? `${declared.where} names it`
+      : isComplete(facts) || isIndirect(facts, drivers)
+        ? null
+        : named(facts, drivers);
     return because === null ? [] : [{ name, because, isDeclared: declared !== undefined }];
   });
 }
@@ -108,7 +112,7 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
 const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
 
 /** A release command would migrate that server, of which a rehearsal has no copy. */
-export const isDatabaseDoubt = ({ what }: Doubt): boolean => /^it uses a (?!Redis)\w+ server/.test(what);
+export const isDatabaseDoubt = ({ about }: Doubt): boolean => about?.server !== undefined && about.server !== 'Redis';
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';
 
@@ -120,17 +124,4 @@ export function uploadDoubts(facts: Facts): readonly Doubt[] {
   if (where === undefined) return [];
   const remedy = 'If it saves them, let it take the directory from UPLOADS_DIR, and run idunn init again.';
   return [{ what: `it accepts uploads (${where}), and no store for them was found`, remedy }];
-}
-
-/** A directory in a list item of a comment, unless it is the system's or a database server's. */
-const OFFERED = /(?<=^[ \t]*#[ \t]*- +["']?[\w./~${}-]+:)\/(?!etc|dev|var\/lib)[\w-][\w/-]*(?=(?::rw)?["']?\s*$)/gm;
-
-/** An example of a compose file leaves the volumes for its user's data in comments. */
-export function offeredVolumes(facts: Facts): readonly Doubt[] {
-  const { file = '' } = deploymentOf(facts).platform ?? {};
-  const paths = [...new Set(textOf(facts, file)?.match(OFFERED))].filter(
-    (path) => !LOGS.test(path) && !TEMPORARY.test(path),
-  );
-  const what = `${file} offers volumes in comments, which get no store: ${paths.join(', ')}`;
-  return paths.length === 0 ? [] : [{ what, remedy: 'For each that you need, add a [[state.store]] to the recipe.' }];
 }

@@ -1,3 +1,4 @@
+import { deploymentOf, isComplete, serverOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
 import { findDependency } from '../guess/dependencies.ts';
 import { embedsWorkload } from '../guess/embedded.ts';
@@ -25,9 +26,17 @@ export interface FoundDatabase {
 const HOSTED_ONLY = /^(?:@neondatabase\/serverless|@vercel\/postgres|@prisma\/(?:adapter-neon|extension-accelerate))$/;
 export const ASKED = 'you said --postgres';
 
-/** Rules PostgreSQL out where Idunn cannot manage it, or where one of the `given` variables names a server. */
+/**
+ * Rules PostgreSQL out where the app's declaration lacks it, where Idunn cannot manage it, or where one of the `given`
+ * variables names a server.
+ */
 export function decidePostgres(facts: Facts, wishes: Wishes, given: readonly string[]): Wishes {
+  const { platform, files } = deploymentOf(facts);
+  const isDeclared = [platform, ...files].some((file) =>
+    file?.others?.some(({ image }) => serverOf(image) === 'postgres'),
+  );
   const isRuledOut =
+    (!isDeclared && (wishes.builder === 'dockerfile' || isComplete(facts))) ||
     wishes.asItIs === true ||
     wishes.embedded ||
     embedsWorkload(facts) !== null ||
@@ -92,7 +101,7 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   const names = database.variables.map(({ name }) => name);
   // A driver shows only that the app can use PostgreSQL.
   const kept = (database.because.includes(' needs ') ? suspicion : declaredFact)(
-    `Idunn creates its PostgreSQL database, and gives each build a login in ${names.join(', ')}`,
+    `Idunn creates its PostgreSQL database, and gives each build a login${names[0] ? ` in ${names.join(', ')}` : ''}`,
     database.because,
   );
   const files = stores.map(({ path, mount }) => mount ?? path).join(' and ');

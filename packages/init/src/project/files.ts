@@ -1,5 +1,7 @@
 // Which files of a repository make up a Compose project. Paths begin at the repository's top.
+
 import { posix } from 'node:path';
+import { idOf } from '../names.ts';
 
 export interface FoundProjectFiles {
   /** Empty for a lone Dockerfile. */
@@ -16,8 +18,11 @@ export interface FileChoices {
 }
 
 /** In the order in which Compose looks for them. */
-const USUAL = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
-const OVERRIDES = ['compose', 'docker-compose'].flatMap((name) => [`${name}.override.yml`, `${name}.override.yaml`]);
+export const USUAL_COMPOSE_FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
+export const OVERRIDES = ['compose', 'docker-compose'].flatMap((name) => [
+  `${name}.override.yml`,
+  `${name}.override.yaml`,
+]);
 const COMPOSE_FILE = /(?:^|[/.-])compose(?:[._-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
 const DOCKERFILE = /(?:^|[/.])(?:docker|container)file(?:[.-](?!.*(?:ignore|md)$)[\w.-]+)?$/i;
 const FOR_PRODUCTION = /(?:^|[/._-])(?:prod|production|deploy|deployment)(?:[/._-]|$)/i;
@@ -39,7 +44,7 @@ const upwards = (directory: string): readonly string[] =>
 function usualIn(paths: readonly string[], directory: string): FoundProjectFiles | null {
   const first = (names: readonly string[]) =>
     names.map((name) => posix.join(directory, name)).find((path) => paths.includes(path));
-  const [base, override] = [first(USUAL), first(OVERRIDES)];
+  const [base, override] = [first(USUAL_COMPOSE_FILES), first(OVERRIDES)];
   if (base === undefined) return null;
   return { files: override === undefined ? [base] : [base, override], ...(directory === '.' && { isImplied: true }) };
 }
@@ -52,7 +57,9 @@ export function projectChoices(paths: readonly string[], prefix: string): FileCh
   const dockerfiles = wanted.filter(isDockerfile);
   const alone = (file: string): FoundProjectFiles => {
     if (isDockerfile(file)) return { files: [], dockerfile: file };
-    return (USUAL.includes(posix.basename(file)) && usualIn(paths, posix.dirname(file))) || { files: [file] };
+    return (
+      (USUAL_COMPOSE_FILES.includes(posix.basename(file)) && usualIn(paths, posix.dirname(file))) || { files: [file] }
+    );
   };
   const limited = (choices: readonly FoundProjectFiles[], hasDefault: boolean): FileChoices => ({
     choices: choices.slice(0, CHOICES_LIMIT),
@@ -84,12 +91,4 @@ function isProductionBelow(file: string, directory: string): boolean {
 }
 
 /** The name of a service after a folder. Empty if the folder's name has no letter or digit to use. */
-export const nameOfFolder = (folder: string): string =>
-  folder
-    .normalize('NFKD')
-    .replaceAll(/\p{M}/gu, '')
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/g, '-')
-    .replace(/^-/, '')
-    .slice(0, 63)
-    .replace(/-$/, '');
+export const nameOfFolder = (folder: string): string => idOf(folder.normalize('NFKD').replaceAll(/\p{M}/gu, ''));

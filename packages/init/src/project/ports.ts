@@ -1,7 +1,8 @@
 // What the ports of a project are for. Only the compose file is asked, never the app's code.
 import type { ProjectGrant, ProjectSurvey } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
-import { speaksHttp } from '../compose/roles.ts';
+import { DATABASE_IMAGE, HELPER_IMAGE, speaksHttp, WEB_PORTS } from '../compose/roles.ts';
+import { nameOfImage } from '../names.ts';
 
 type Service = DeepReadonly<ProjectSurvey>['services'][number];
 
@@ -19,21 +20,9 @@ const DATABASE_PORTS: ReadonlySet<number> = new Set([
   1433, 1521, 2379, 3306, 4222, 5432, 5672, 5984, 6333, 6379, 6432, 7687, 8529, 9042, 9092, 9200, 9300, 11_211, 26_257,
   27_017, 28_015,
 ]);
-const DATABASE_IMAGE = new RegExp(
-  '^(?:postgres(?:ql)?|postgis|pgvector|pgbouncer|timescaledb.*|mysql.*|mariadb|percona.*|' +
-    'mongo(?:db.*)?|redis(?:-stack.*)?|valkey|keydb|dragonfly|memcached|elasticsearch|opensearch|' +
-    'clickhouse.*|cassandra|couchdb|cockroach|neo4j|rabbitmq|kafka|etcd)$',
-);
-/** These are run beside an app, and are not what its visitors come for. */
-const HELPER_IMAGE = new RegExp(
-  '^(?:adminer|pgadmin4?|phpmyadmin|pgweb|mongo-express|redis-?(?:commander|insight)|mail(?:hog|pit|' +
-    'catcher|dev)|minio|mc|localstack|meilisearch|kibana|grafana|prometheus|flower|watchtower)$',
-);
-const WEB_PORTS = [80, 8080, 3000, 8000, 5000];
 
-const imageName = ({ image }: Service): string => /([^/:@]*)(?::[^/@]*)?(?:@.*)?$/.exec(image ?? '')?.[1] ?? '';
-const isDatabase = (service: Service): boolean => DATABASE_IMAGE.test(imageName(service));
-const isHelper = (service: Service): boolean => HELPER_IMAGE.test(imageName(service));
+const isDatabase = (service: Service): boolean => DATABASE_IMAGE.test(nameOfImage(service.image ?? ''));
+const isHelper = (service: Service): boolean => HELPER_IMAGE.test(nameOfImage(service.image ?? ''));
 const isDatabasePort = (service: Service, port: number): boolean => isDatabase(service) || DATABASE_PORTS.has(port);
 
 /** The file only supports an app that runs outside it, as for development. */

@@ -3,7 +3,7 @@
 import { SERVERS } from '@idunn/kernel';
 import type { Facts } from '../facts.ts';
 import { isShellName } from '../guess/started.ts';
-import type { Proposal, Wishes } from '../model.ts';
+import { NO_WISHES, type Proposal, type Wishes } from '../model.ts';
 import { proposeAny } from '../propose.ts';
 import { mergedText } from '../write/merge.ts';
 import { recipeText } from '../write/recipe.ts';
@@ -11,10 +11,8 @@ import { shortened } from '../write/shorten.ts';
 import { at } from './addition.ts';
 import { storesOf } from './sqlite.ts';
 
-const DEFAULTS: Wishes = { target: null, health: null, tcp: false, stores: [], embedded: false, start: [] };
-
 function proposalFor(facts: Facts, wishes: Partial<Wishes>): Proposal | null {
-  const proposed = proposeAny(facts, { ...DEFAULTS, postgres: false, ...wishes });
+  const proposed = proposeAny(facts, { ...NO_WISHES, postgres: false, ...wishes });
   return proposed.ok && proposed.value.kind !== 'static' ? proposed.value : null;
 }
 

@@ -22,10 +22,15 @@ from django.apps import apps
 from django.db.models import FileField
 has_files = any([isinstance(f, FileField) for f in sum([list(m._meta.fields) for m in apps.get_models()], [])])
 debug, key, uploads = settings.DEBUG, settings.SECRET_KEY, has_files and str(settings.MEDIA_ROOT)`;
+const FLASK = `debug, key, uploads = app.debug, app.secret_key, str(app.config.get('UPLOAD_FOLDER') or '')`;
 const flask = (app: string): string => `import sys; sys.path.insert(0, '.')
 from gunicorn.util import import_app
 app = import_app(${JSON.stringify(app)})
-debug, key, uploads = app.debug, app.secret_key, str(app.config.get('UPLOAD_FOLDER') or '')`;
+${FLASK}`;
+/** An image's command is not in the recipe, so the app is found as the command `flask` finds it. */
+const FLASK_IN_IMAGE = `import os, flask.cli
+app = flask.cli.ScriptInfo(os.environ.get('FLASK_APP'), set_debug_flag=False).load_app()
+${FLASK}`;
 
 const reported = z.object({ debug: z.boolean(), key: z.string().nullable(), uploads: z.string().nullable() });
 
@@ -39,7 +44,9 @@ export function settingsCommands(start: Omit<TrialStart, 'seen'>): NonNullable<T
     return [{ name: 'Django', ...command }];
   }
   const app = args.find((word) => typeof word === 'string' && /^[a-z_][\w.]*:[a-z_]\w*(?:\(.*\))?$/i.test(word));
-  const isFlask = module.endsWith('gunicorn') && start.facts.texts.some(({ text }) => text.includes('Flask('));
+  const hasFlask = start.facts.texts.some(({ text }) => text.includes('Flask('));
+  if (hasFlask && image) return [{ name: 'Flask', args: ['python3', '-c', `${FLASK_IN_IMAGE}\n${REPORT}`] }];
+  const isFlask = hasFlask && module.endsWith('gunicorn');
   return isFlask && typeof app === 'string' ? [{ name: 'Flask', args: ['-c', `${flask(app)}\n${REPORT}`] }] : [];
 }
 

@@ -31,7 +31,7 @@ export interface SandboxedCall {
 
 /** Runs Compose without an engine and without a network. The caller judges an ordinary failure. */
 export async function runSandboxed(
-  context: ReadingContext,
+  context: Omit<ReadingContext, 'secrets'>,
   { tree, args, files }: SandboxedCall,
   signal: AbortSignal,
 ): Promise<Outcome<ProgramEnd>> {

@@ -18,7 +18,7 @@ import {
   staticFiles,
   uploads,
 } from './production.ts';
-import { type DjangoSettings, djangoSettings, NAME_SETTINGS, pathOf, settingOf, variableOf } from './settings.ts';
+import { type DjangoSettings, djangoSettings, NAME_SETTINGS, pathOf, settingOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
 /** A build step writes this module, so that the repository stays as it is. */
@@ -49,13 +49,10 @@ export const django: Framework = {
   },
 };
 
-/** An image has the project's settings as they are, so Idunn can set only the variables that they read. */
+/** An image has the project's settings as they are, so they only lead to questions and to a database's login. */
 function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
   const postgres = djangoDatabase(facts, settings, wishes);
   const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
-  const health = healthOf(facts, settings);
-  const readsHosts = variableOf(settingOf(settings, 'ALLOWED_HOSTS')) !== null;
-  const hosts = readsHosts ? (allowedHosts(settings, wishes).variables ?? []) : [];
   const [debugs, key, name] = [settingOf(settings, 'DEBUG'), settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
   const shows = {
     what: `${debugs?.where} turns DEBUG on, and its error pages show code and settings to everybody`,
@@ -64,16 +61,13 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
   } as const;
   return {
     ...state,
-    variables: [...hosts, ...state.variables],
     generatedSecrets: name === null ? [] : [name],
-    ...(health === null ? {} : { health }),
     ...(migrates || wishes.hasServer ? { releaseCommand: MIGRATE } : {}),
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     doubts: [
       ...(debugs?.value === 'True' ? [shows] : []),
       ...(key !== null && name === null && /^["']/.test(key.value) ? [publicKey(key.where)] : []),
-      ...state.doubts,
     ],
   };
 }
@@ -88,7 +82,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const isCollected = root !== null && isTracked(facts, `${pathOf(settings, root)}/staticfiles.json`);
   const parts: Production[] = [
     { lines: postgres?.lines ?? [] },
-    debug(settings),
+    debug(facts, settings),
     secretKey(settings),
     allowedHosts(settings, wishes),
     redirects(settings, wishes.health ?? health?.path ?? '/'),

@@ -1,4 +1,5 @@
 import { publicKey } from '../../asked.ts';
+import { declaredOf } from '../../declared/index.ts';
 import { evidence, type Facts } from '../../facts.ts';
 import { type Doubt, declaredFact, type Guess, type Variable, type Wishes } from '../../model.ts';
 import { type DjangoSettings, settingOf, valuesAfter, variableOf } from './settings.ts';
@@ -13,9 +14,10 @@ export interface Production {
   readonly doubts?: readonly Doubt[];
 }
 
-export function debug(settings: DjangoSettings): Production {
+export function debug(facts: Facts, settings: DjangoSettings): Production {
   const found = settingOf(settings, 'DEBUG');
-  if (found === null || found.value === 'False') return { lines: [] };
+  const isDeclared = declaredOf(facts).variables.some(({ name, value }) => value && name === variableOf(found));
+  if (found === null || found.value === 'False' || isDeclared) return { lines: [] };
   const because = 'the step "settings" sees to that, since its error pages show code and settings to everybody';
   return { lines: ['DEBUG = False'], guesses: [declaredFact('DEBUG is off', because)] };
 }

@@ -1,0 +1,73 @@
+// Which mounts of a compose service become stores, and what is said about the others.
+import { posix } from 'node:path';
+import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
+import { CODE, type Facts } from '../facts.ts';
+import type { Doubt } from '../model.ts';
+import { isWithin } from '../paths.ts';
+import { gap, leftOut } from './gaps.ts';
+import type { ComposeMount, ComposeService } from './service.ts';
+
+const OF_THE_SYSTEM = /^\/(?:$|(?:etc|dev|proc|sys|run|var\/run|var\/log|lib|usr|var\/lib\/docker)(?:\/|$))/;
+const FILE = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|[a-z]file$/;
+/** Such a directory holds data, even if Git has a first database or a sample in it. */
+const DATA = /[/_.-](?:data|db|databases?|sqlite|storage|state|uploads?|media|files|attachments|backups?)(?:\/|$)/;
+const MOUNT = 'If it needs that, add a [[workload.mount]] to the binding, or copy the files into its image.';
+const COPY =
+  'Copy its files in (docs/guides/translate-compose.md), or write a [[workload.mount]] in place of the store.';
+
+/** The committed files that a mount brings, without placeholders such as `.gitkeep`. */
+function filesIn({ type, source }: ComposeMount, { tracked }: Facts): readonly string[] {
+  const path = posix.join(source.text, '.');
+  const inside = type === 'bind' ? tracked.filter((file) => path === '.' || isWithin(file, path)) : [];
+  return inside.filter((file) => !posix.basename(file).startsWith('.'));
+}
+
+const holdsCode = (mount: ComposeMount, facts: Facts): boolean => filesIn(mount, facts).some((one) => CODE.test(one));
+
+const isPassing = ({ type, source, target }: ComposeMount): boolean =>
+  type === 'tmpfs' || (source.shown === '' && (TEMPORARY.test(target) || TOOL_CACHE.test(target)));
+
+/** It becomes a store: a volume, or a directory that is neither the system's nor filled by the repository. */
+export function holdsData(mount: ComposeMount, facts: Facts): boolean {
+  const { type, source, target, isReadOnly } = mount;
+  if (isPassing(mount) || TEMPORARY.test(target)) return false;
+  if (type !== 'bind') return type === 'volume' && !(source.unset && FILE.test(target));
+  const isFilled = DATA.test(target) ? holdsCode(mount, facts) : filesIn(mount, facts).length > 0;
+  const isFile = FILE.test(target) || FILE.test(source.text);
+  return !isReadOnly && !isFilled && !isFile && source.text !== '.' && !OF_THE_SYSTEM.test(source.text);
+}
+
+export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts): readonly Doubt[] =>
+  mounts.flatMap((mount) => {
+    const { type, source, target } = mount;
+    const what = `${name}: ${source.shown || type} at ${target}`;
+    if (isPassing(mount)) return [];
+    if (holdsData(mount, facts))
+      return type === 'bind' || source.unset ? gap(`${what} becomes a store, which starts empty`, COPY) : [];
+    if (source.text.endsWith('.sock')) {
+      const remedy = 'If it manages containers, leave it to Compose.';
+      return leftOut(`${what} is a socket of the machine, which init never grants`, remedy, true);
+    }
+    if (target === '/etc/localtime' || target === '/etc/timezone')
+      return gap(`${what} is not mounted`, 'Set TZ with idunn env set.');
+    if (build !== undefined && holdsCode(mount, facts)) {
+      const remedy = 'Its Dockerfile must copy those files, and what it writes there is not kept.';
+      return leftOut(`${what} is not mounted: is it only for development?`, remedy);
+    }
+    return leftOut(`${what} is not mounted`, MOUNT, !TEMPORARY.test(target));
+  });
+
+/** The data that several services share. Each group is one service of Idunn's, with its workers. */
+export function sharedGaps(groups: readonly (readonly ComposeService[])[], facts: Facts): readonly Doubt[] {
+  const placeOf = ({ source }: ComposeMount): string => posix.join(source.shown, '.');
+  const kept = groups.flat().flatMap(({ mounts }) => mounts.filter((one) => one.source.shown && holdsData(one, facts)));
+  return [...new Set(kept.map(placeOf))].flatMap((place) => {
+    const mountsIt = ({ mounts }: ComposeService): boolean => mounts.some((one) => isWithin(place, placeOf(one)));
+    const names = groups.filter((group) => group.some(mountsIt)).map(([first]) => first?.name);
+    const remedy =
+      'If they exchange files, give each a writable [[workload.mount]] of one directory in place of its store.';
+    return names.length < 2
+      ? []
+      : leftOut(`${names.join(' and ')} share ${place}, but a store belongs to one`, remedy, true);
+  });
+}

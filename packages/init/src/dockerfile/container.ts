@@ -1,0 +1,111 @@
+// One container, as its Dockerfile and the file that runs it declare it. No line of it comes from the app's code.
+import { posix } from 'node:path';
+import { publicWords } from '../compose/secrets.ts';
+import type { FoundDockerfile } from '../declared/dockerfile.ts';
+import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
+import { type DeploymentFile, isComposed } from '../declared/model.ts';
+import type { Facts } from '../facts.ts';
+import { plainWords } from '../guess/split-command.ts';
+import { declaredFact, type Proposal, suspicion, type Wishes } from '../model.ts';
+import { isWithin } from '../paths.ts';
+import { volumeStores } from '../write/image.ts';
+import { healthOf, portOf } from './port.ts';
+import { needOfRoot } from './root.ts';
+
+export const IN_IMAGE = { artifact: '', path: null, interpreter: null };
+
+/** Many images have no shell, so only a line that needs one gets it. */
+export function wordsInImage(line: string): readonly string[] {
+  const plain = line.includes('$') ? null : plainWords(line);
+  return plain === null || plain.variables.length > 0 ? ['sh', '-c', line] : plain.argv;
+}
+
+/** Has neither variables nor tasks. `dockerfile` is `undefined` for a ready image. */
+export function proposeContainer(
+  facts: Facts,
+  wishes: Wishes,
+  target: string,
+  run: DeploymentFile | null,
+  dockerfile: FoundDockerfile | undefined,
+): Proposal {
+  const { path = '', context = '', stage, args = [], registries = [], image = null } = dockerfile ?? {};
+  const [port, health] = [portOf(run, image), healthOf(facts, wishes, run, image)];
+  const { stores, scratch, guesses: kept } = volumesOf(wishes, target, run, image);
+  const given = wishes.start.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value)));
+  const command = given.length > 0 ? given : commandOf(run);
+  // An empty entrypoint takes the image's away.
+  const [entrypoint = [], words] = run?.entrypoint?.length === 0 ? [command, []] : [run?.entrypoint, command];
+  const own = { value: [...entrypoint, ...words].join(' '), where: given.length > 0 ? 'your command' : `${run?.file}` };
+  const start = own.value === '' ? image?.command : own;
+  const ofRoot = image && !isComposed(run) ? needOfRoot(facts, image, start?.value ?? '') : null;
+  const chosen = run?.build?.dockerfile === path ? `${run.file} names it` : 'Git tracks it';
+  const built = [
+    declaredFact(
+      `${target} is built from ${stage === undefined ? '' : `the stage ${stage} of `}${path}`,
+      `${chosen}; --builder stack builds without it`,
+    ),
+    start
+      ? declaredFact(`it is started by ${start.value}`, start.where)
+      : suspicion(`${target} is started by the command of its base image`, `no CMD in ${path}`),
+    ...(ofRoot === null ? [] : [declaredFact('it starts as root, of its container only', `its start runs ${ofRoot}`)]),
+  ];
+  return {
+    kind: 'dockerfile',
+    name: target,
+    target,
+    image: {
+      dockerfile: path,
+      context,
+      ...(stage !== undefined && { stage }),
+      args: Object.fromEntries(args),
+      ...(entrypoint.length > 0 && { entrypoint }),
+      port: port.value,
+      // Under Compose, a container has its image's own users.
+      ...((ofRoot !== null || image === null || isComposed(run)) && { needsRoot: true }),
+      registries,
+    },
+    steps: [],
+    artifacts: [],
+    service: { ...IN_IMAGE, ...(scratch.length > 0 && { scratch }) },
+    args: words,
+    several: null,
+    brought: null,
+    processes: [],
+    health: health.value,
+    stores,
+    schema: `${target}/1`,
+    capabilities: [],
+    variables: [],
+    open: [],
+    singleProcess: false,
+    guesses: image === null ? kept : [...built, ...port.guesses, ...health.guesses, ...kept],
+    doubts: image === null ? [] : [...port.doubts, ...health.doubts],
+  };
+}
+
+function commandOf(run: DeploymentFile | null): readonly string[] {
+  if (run?.service !== undefined) return publicWords(run.service.command);
+  return run?.start === undefined || run.isNative === true ? [] : wordsInImage(run.start);
+}
+
+/** Each volume becomes a store at the same path. */
+function volumesOf(wishes: Wishes, target: string, run: DeploymentFile | null, image: FoundDockerfile['image']) {
+  const named = [
+    ...(image?.volumes ?? []).filter(({ value }) => !TOOL_CACHE.test(value)),
+    ...(run?.volumes ?? []).map((value) => ({ value, where: run?.file })),
+    ...wishes.stores.flatMap(({ kind, path }) => (kind === 'files' ? { value: path, where: '--state' } : [])),
+  ];
+  const sources = new Map(
+    named.map(({ value, where }) => [posix.resolve(image?.workingDirectory ?? '/', value), where]),
+  );
+  const all = [...sources.keys()];
+  const outermost = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
+  const kept = outermost.filter((path) => !TEMPORARY.test(path));
+  return {
+    stores: volumeStores(kept),
+    scratch: outermost.filter((path) => !kept.includes(path) && path !== '/tmp'),
+    guesses: kept.map((path) =>
+      declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),
+    ),
+  };
+}

@@ -1,0 +1,84 @@
+// The code in an image adds no store, variable or command to a proposal. What it suggests becomes a question.
+import { posix } from 'node:path';
+import { withAskedVariables } from '../asked.ts';
+import type { Described } from '../declared/described.ts';
+import { entryOf } from '../declared/entry.ts';
+import { migrates, USUAL_VOLUME } from '../declared/files.ts';
+import { migrationScript } from '../declared/scripts.ts';
+import { type Facts, textOf } from '../facts.ts';
+import { frameworksOf, type MergedSettings, settingsOf } from '../frameworks/index.ts';
+import { purposeOf, readVariables } from '../guess/environment.ts';
+import { guessMigrations } from '../guess/migrations.ts';
+import { reachedBy } from '../guess/reach.ts';
+import { withUploads } from '../guess/uploads.ts';
+import type { Doubt, Proposal, Wishes } from '../model.ts';
+import { isWithin } from '../paths.ts';
+import { storesOf } from '../stores.ts';
+
+const KEEP = 'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
+
+/** A question about data or a key also calls for a trial before the first deployment. */
+export function withQuestions(all: Facts, proposal: Proposal, wishes: Wishes, image: Described): Proposal {
+  const facts = reachedBy(all, []);
+  const hasServer = proposal.postgres !== undefined || wishes.hasServer === true;
+  const postgres = proposal.postgres !== undefined;
+  const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, postgres, builder: 'dockerfile' });
+  const doubts = [...proposal.doubts, ...settings.doubts.filter(({ isUnsafe }) => isUnsafe)];
+  const places = unkeptPlaces(facts, proposal, settings, image, hasServer).join(', ');
+  const untried = places && `it may keep data in ${places}, which no volume holds`;
+  if (untried) doubts.push({ what: `${untried}, and would lose that at each start`, remedy: KEEP, isUnsafe: true });
+  else if (proposal.stores.length === 0 && !hasServer)
+    doubts.push({ what: 'no volume is named, so all that it writes is lost at each start', remedy: KEEP });
+  if (wishes.stores.some(({ kind }) => kind === 'sqlite'))
+    doubts.push({ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy: KEEP });
+  const isReleased = proposal.releaseCommand !== undefined;
+  if (!isReleased) doubts.push(...unrunMigration(facts, proposal, settings, image));
+  // A backup before each deployment does not change how the app runs.
+  const hasState = proposal.stores.length > 0 || hasServer;
+  const own = hasState && !isReleased && !postgres ? guessMigrations(facts, proposal) : null;
+  const backedUp = own && { migrations: own.migrations, guesses: [...proposal.guesses, own.guess] };
+  const asked = { ...proposal, ...backedUp, ...(untried && { untried }), doubts };
+  return withAskedVariables(facts, asked, wishes, image.environment, settings.generatedSecrets);
+}
+
+function unkeptPlaces(
+  facts: Facts,
+  proposal: Proposal,
+  settings: MergedSettings,
+  image: Described,
+  hasServer: boolean,
+) {
+  const { stores, target } = proposal;
+  const inCode = withUploads(facts, storesOf(facts, settings, readVariables(facts), target), []).stores.filter(
+    // A server or a volume probably holds a database whose place is only a guess.
+    ({ kind, guess }) => kind === 'files' || !(hasServer || (stores.length > 0 && guess !== undefined)),
+  );
+  const mounts = inCode.flatMap(({ mount }) => (mount ? posix.resolve(image.workingDirectory, mount) : []));
+  const outside = mounts.filter((path) => !stores.some(({ mount }) => isWithin(path, mount)));
+  if (stores.length > 0) return outside;
+  const isPlace = (name: string, value: string): boolean =>
+    purposeOf(name) === 'state-root' || value.includes('sqlite:');
+  const inImage = [
+    ...(textOf(facts, proposal.image?.dockerfile ?? '')
+      ?.replaceAll('=', ' ')
+      .match(USUAL_VOLUME) ?? []),
+    ...[...image.environment].flatMap(([name, { value }]) => (isPlace(name, value) ? value : [])),
+  ];
+  return [...new Set([...outside, ...inImage, ...inCode.flatMap(({ path, mount }) => (mount ? [] : path))])];
+}
+
+function unrunMigration(
+  facts: Facts,
+  proposal: Proposal,
+  settings: MergedSettings,
+  image: Described,
+): readonly Doubt[] {
+  const argv = settings.releaseCommand?.argv ?? migrationScript(facts)?.value.split(' ');
+  const words = [proposal.image?.entrypoint ?? [], proposal.args].flat().filter((word) => typeof word === 'string');
+  const lines = [image.command?.value ?? '', words.join(' ')];
+  const scripts = lines.flatMap((line) => entryOf(facts, line).scripts).flatMap(({ text }) => text.split('\n'));
+  if (argv === undefined || [...lines, ...scripts].some(migrates)) return [];
+  const what = `does it need ${argv.join(' ')}? Its deployment files do not run that, so Idunn does not`;
+  const remedy = `If so, add [release_command] with args = ${JSON.stringify(argv)}: docs/guides/migrations.md.`;
+  return [{ what, remedy }];
+}
