@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import { selectsDevelopment } from './declared/development.ts';
 import { isSetting } from './declared/documents.ts';
-import { ENV_EXAMPLES } from './declared/files.ts';
+import { ENV_EXAMPLES, watches } from './declared/files.ts';
 import { declaredOf, deploymentOf, isComplete } from './declared/index.ts';
 import type { Stated } from './declared/model.ts';
 import { evidence, type Facts, isTracked, placeOf, sources, textOf } from './facts.ts';
@@ -52,8 +52,6 @@ const OFF: Readonly<Record<string, string>> = {
   dev: 'prod',
   DEV: 'PROD',
 };
-const FOR_DEVELOPMENT =
-  /\b(?:runserver|nodemon|ts-node-dev|(?:next|nuxt|fastapi|astro) dev|flask(?: \S+)* run)\b|--(?:reload|debug|watch)\b/;
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
 
 /** A server's URL usually has a password in it. */
@@ -226,12 +224,11 @@ function fixedKeys(facts: Facts): readonly { readonly name: string | null; reado
 }
 
 /** What is unsafe, and no variable can change. */
-function unsafe(facts: Facts, { service, args, doubts, image }: Proposal): readonly Doubt[] {
+function unsafe(facts: Facts, { service, args, image }: Proposal): readonly Doubt[] {
   const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
     .filter((word) => typeof word === 'string')
     .join(' ');
-  const server =
-    image || doubts.some(({ what }) => what.includes('for development')) ? null : FOR_DEVELOPMENT.exec(start);
+  const server = !image && watches(start) ? start : null;
   const debugs = evidence(
     sources(facts).filter(({ path }) => path === service.path),
     DEBUGGER,
@@ -239,7 +236,7 @@ function unsafe(facts: Facts, { service, args, doubts, image }: Proposal): reado
   const key = fixedKeys(facts).find(({ name }) => name === null) ?? null;
   const serve = 'Name a server for production: idunn init -- PROGRAM ARGUMENT…';
   return [
-    server && { what: `it is started with ${server[0]}, which is for development`, remedy: serve },
+    server === null ? null : { what: `it is started with ${server}, which is for development`, remedy: serve },
     debugs && { what: `${debugs.where} starts a debugger, which lets visitors run code`, remedy: serve },
     key && publicKey(key.where),
   ].flatMap((doubt) => (doubt === null ? [] : { ...doubt, isUnsafe: true }));

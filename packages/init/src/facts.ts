@@ -136,10 +136,10 @@ const TESTS =
 export function evidence(
   texts: readonly SourceText[],
   pattern: RegExp,
-): { readonly where: string; readonly match: RegExpExecArray } | null {
+): { readonly path: string; readonly where: string; readonly match: RegExpExecArray } | null {
   for (const { path, text } of texts) {
     const match = pattern.exec(text);
-    if (match !== null) return { where: placeOf(path, text, match.index), match };
+    if (match !== null) return { path, where: placeOf(path, text, match.index), match };
   }
   return null;
 }

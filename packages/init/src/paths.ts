@@ -1,3 +1,10 @@
+import { posix } from 'node:path';
+
+/** Joins and normalises paths, without a final slash. */
+export const joined = (...paths: readonly string[]): string => posix.join(...paths, '.');
+
+export const isSqliteFile = (path: string): boolean => ['.db', '.sqlite', '.sqlite3'].includes(posix.extname(path));
+
 /** Whether the path is the directory, or lies below it. */
 export const isWithin = (path: string, directory: string | undefined): boolean =>
   directory !== undefined && `${path}/`.startsWith(directory.endsWith('/') ? directory : `${directory}/`);

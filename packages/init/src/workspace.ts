@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { decodeJson } from '@idunn/kernel';
+import { yamlOrNone } from './declared/documents.ts';
 import type { Manifest, SourceText, Workspace, WorkspacePackage } from './facts.ts';
 
 export const WORKSPACE_FILES = /(?:^|\/)(?:package\.json|pnpm-workspace\.yaml)$/;
@@ -26,7 +27,7 @@ export function findWorkspace(
     root = posix.dirname(root);
     const manifest = manifests.get(root) ?? {};
     const yaml = texts.find(({ path }) => path === posix.join(root, 'pnpm-workspace.yaml'));
-    const patterns = yaml === undefined ? npmPatterns(manifest) : pnpmPatterns(yaml.text);
+    const patterns = patternsIn(yaml === undefined ? manifest.workspaces : yamlOrNone(yaml.text)[0]);
     const members = [...manifests].filter(([directory]) => isListed(patterns, between(root, directory)));
     if (!members.some(([directory]) => directory === prefix)) continue;
     const packages = members.map(([directory, one]) => ({ path: between(prefix, directory), manifest: one }));
@@ -42,22 +43,15 @@ export function findWorkspace(
   return null;
 }
 
-/** Yarn also takes `{ "packages": […] }`. */
-function npmPatterns({ workspaces }: Manifest): readonly string[] {
+/** npm takes a list, pnpm takes `{ "packages": […] }`, and Yarn takes both. */
+function patternsIn(workspaces: unknown): readonly string[] {
   const listed =
     typeof workspaces === 'object' && workspaces && 'packages' in workspaces ? workspaces.packages : workspaces;
   return Array.isArray(listed) ? listed.filter((one) => typeof one === 'string') : [];
 }
 
-/** The list under `packages:`, in block or flow style. */
-function pnpmPatterns(yaml: string): readonly string[] {
-  const [, list = ''] = /^packages:([^]*?)(?=^\w|(?![^]))/m.exec(yaml.replace(/#.*/g, '')) ?? [];
-  return (list.match(/[^\s,'"[\]]+/g) ?? []).filter((word) => word !== '-');
-}
-
 function isListed(patterns: readonly string[], directory: string): boolean {
-  const matches = (pattern: string): boolean =>
-    posix.matchesGlob(directory, posix.join(pattern, '.').replace(/\/$/, ''));
+  const matches = (pattern: string): boolean => posix.matchesGlob(directory, posix.join(pattern, '.'));
   const excluded = patterns.filter((one) => one.startsWith('!')).map((one) => one.slice(1));
   return patterns.some((one) => !one.startsWith('!') && matches(one)) && !excluded.some(matches);
 }

@@ -31,7 +31,7 @@ export interface Described {
 }
 
 /** The wanted stage, preceded by the stages that it is built on. */
-const lineage = (stage: BuildStage): readonly BuildStage[] =>
+export const lineage = (stage: BuildStage): readonly BuildStage[] =>
   stage.base.kind === 'stage' ? [...lineage(stage.base.stage), stage] : [stage];
 
 export function describe({ wanted, globals }: Dockerfile, file: string, args: ReadonlyMap<string, string>): Described {

@@ -10,6 +10,15 @@ export const yamlOf = (text: string): readonly unknown[] =>
     return JSON.parse(JSON.stringify(document.toJS()));
   });
 
+/** No documents if the text is malformed. */
+export function yamlOrNone(text: string): readonly unknown[] {
+  try {
+    return yamlOf(text);
+  } catch {
+    return [];
+  }
+}
+
 /** The fields that `schema` asks for. Throws if one has another shape. */
 export function shaped<T>(schema: z.ZodType<T>, document: unknown): T {
   const read = schema.safeParse(document);

@@ -1,4 +1,4 @@
-export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-][\w.-]+)?$/i;
+export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-](?!.*(?:ignore|md)$)[\w.-]+)?$/i;
 export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
 const PLATFORM_FILES = /^(?:app\.json|fly\.toml|render\.ya?ml|config\/deploy\.yml)$/;
@@ -32,7 +32,7 @@ export const FOR_OTHERS = word(
 
 /** A command that restarts the program when a source changes, or a server that is only for development. */
 export const watches = (command: string): boolean =>
-  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver(?:_plus)?|watchfiles|air|go run)(?:$|[\s'])/.test(
+  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver(?:_plus)?|watchfiles|air|go run|flask(?: \S+)* run)(?:$|[\s'])/.test(
     command.replaceAll(/--(?:no-|omit[= ]|without[= ])\S+/g, ''),
   );
 

@@ -1,6 +1,8 @@
 import { posix } from 'node:path';
 import { assignments, type BuildStage, expandWords, jsonWords, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type Facts, isTracked } from '../facts.ts';
+import { isWithin } from '../paths.ts';
+import { lineage } from './described.ts';
 import { type FoundDockerfile, MANIFEST } from './dockerfile.ts';
 import { TOOL_CACHE } from './files.ts';
 import { commandsOf, type RunCommand } from './run-line.ts';
@@ -23,14 +25,12 @@ export interface StageLayout {
 /** Without a WORKDIR, a program finds such a file by a path from its working directory. */
 const SETTINGS = /^\/(?:conf\w*\/)?[\w.-]+\.(?:ya?ml|toml|json|ini|conf)$/;
 
-const isBelow = (path: string, top: string): boolean => top === '/' || `${path}/`.startsWith(`${top}/`);
-
 const movesBelowTop = ({ keyword, text }: BuildStage['instructions'][number]): boolean =>
   keyword === 'WORKDIR' && text !== '/';
 
 /** The path in the repository, by the nearest directory that has one. */
 function within(places: Iterable<readonly [string, string]>, path: string): string | null {
-  const [nearest] = [...places].filter(([top]) => isBelow(path, top)).toSorted(([a], [b]) => b.length - a.length);
+  const [nearest] = [...places].filter(([top]) => isWithin(path, top)).toSorted(([a], [b]) => b.length - a.length);
   return nearest === undefined ? null : posix.join(nearest[1], posix.relative(nearest[0], path));
 }
 export const locate = ({ roots, placed }: StageLayout, path: string) => within([...roots, ...placed], path);
@@ -81,7 +81,7 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
       const target = posix.resolve(cwd, words.at(-1) ?? '');
       const pathOf = (word: string): string => posix.resolve(source === layout ? cwd : '/', word);
       const originOf = (path: string): string | null =>
-        source === null ? posix.join(context, path, '.').replace(/\/$/, '') : unpruned(locate(source, path));
+        source === null ? posix.join(context, path, '.') : unpruned(locate(source, path));
       for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, ''))) {
         const pattern = originOf(pathOf(word)) ?? '';
         if (namesFiles(facts, pattern)) {
@@ -91,7 +91,7 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
         const path = pathOf(word.replace(/(?<=package)\*|\*$/, ''));
         const from = originOf(path);
         const below = [...(source?.roots ?? []), ...(source?.placed ?? [])].filter(
-          ([one]) => one !== path && isBelow(one, path),
+          ([one]) => one !== path && isWithin(one, path),
         );
         for (const [one, its] of below)
           place(its, posix.join(target, posix.relative(path, one)), isTracked(facts, its));
@@ -176,9 +176,5 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
     layouts.set(one, walked.layout);
     return walked.actions;
   });
-  const lineage = (one: BuildStage): BuildStage[] => [
-    one,
-    ...(one.base.kind === 'stage' ? lineage(one.base.stage) : []),
-  ];
   return { actions, layout: layouts.get(wanted), lastStages: lineage(wanted) };
 }

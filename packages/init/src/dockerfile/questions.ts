@@ -1,4 +1,5 @@
 // The code in an image adds no store, variable or command to a proposal. What it suggests becomes a question.
+
 import { posix } from 'node:path';
 import { withAskedVariables } from '../asked.ts';
 import type { Described } from '../declared/described.ts';
@@ -12,7 +13,7 @@ import { guessMigrations } from '../guess/migrations.ts';
 import { reachedBy } from '../guess/reach.ts';
 import { withUploads } from '../guess/uploads.ts';
 import type { Doubt, Proposal, Wishes } from '../model.ts';
-import { isWithin } from '../paths.ts';
+import { isSqliteFile, isWithin } from '../paths.ts';
 import { storesOf } from '../stores.ts';
 
 const KEEP = 'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
@@ -56,8 +57,7 @@ function unkeptPlaces(
   const mounts = inCode.flatMap(({ mount }) => (mount ? posix.resolve(image.workingDirectory, mount) : []));
   const outside = mounts.filter((path) => !stores.some(({ mount }) => isWithin(path, mount)));
   if (stores.length > 0) return outside;
-  const isPlace = (name: string, value: string): boolean =>
-    purposeOf(name) === 'state-root' || value.includes('sqlite:');
+  const isPlace = (name: string, value: string): boolean => purposeOf(name) === 'state-root' || isSqliteFile(value);
   const inImage = [
     ...(textOf(facts, proposal.image?.dockerfile ?? '')
       ?.replaceAll('=', ' ')

@@ -24,8 +24,7 @@ export const prisma: Framework = {
   reads: /\.prisma$/,
   detect: (facts) => (schemaOf(facts) === null ? null : dependsOn(facts, 'prisma')),
   settings(facts, wishes) {
-    const { where = '', match } = schemaOf(facts) ?? {};
-    const file = where.replace(/:\d+$/, '');
+    const { path: file = '', where = '', match } = schemaOf(facts) ?? {};
     const inSchema = URL.exec(textOf(facts, file) ?? '');
     const [, variable, url] = inSchema ?? URL.exec(textOf(facts, 'prisma.config.ts') ?? '') ?? [];
     const literal = url?.replace(/^file:(?!\/)/, `file:${inSchema === null ? '.' : posix.dirname(file)}/`);

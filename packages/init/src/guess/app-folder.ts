@@ -3,7 +3,7 @@ import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { declaredOf, deploymentOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, type Facts, isTracked, textOf } from '../facts.ts';
 import { type AnyProposal, declaredFact, type Proposal, suspicion } from '../model.ts';
-import { isWithin } from '../paths.ts';
+import { isWithin, joined } from '../paths.ts';
 import { STACKS } from '../stacks/index.ts';
 import { delegationOf } from './declared-start.ts';
 import { scriptOf } from './manifest.ts';
@@ -70,7 +70,7 @@ export function inAppFolder(
   return answered({
     ...proposed.value,
     steps: steps.map((step) => stepIn(folder, step)),
-    artifacts: artifacts.map((one) => ({ ...one, path: posix.join(folder, one.path).replace(/\/$/, '') })),
+    artifacts: artifacts.map((one) => ({ ...one, path: joined(folder, one.path) })),
     guesses: [named ? declaredFact(what, where) : suspicion(what, 'no server was found in another folder'), ...guesses],
   });
 }

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Purpose, purposeOf } from '@idunn/schemas/variable-names';
-import { type Facts, isShell, placeOf, sources, textOf } from '../facts.ts';
-import { nameOf } from './manifest.ts';
+import { type Facts, isShell, placeOf, sources } from '../facts.ts';
+import { goModuleOf, nameOf } from './manifest.ts';
 
 /** A variable that the program reads, where it reads it, and its default value. */
 export interface ReadVariable {
@@ -109,7 +109,7 @@ function needInPython(name: string, text: string, index: number): ReadVariable['
 
 /** Matches the prefix of a variable that is about the app itself: its name, or its framework's. */
 export function ownPrefix(facts: Facts): RegExp {
-  const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]?.replace(/\/v\d+$|\.\w+(?:\/v\d+)?$/, '');
+  const module = goModuleOf(facts)?.replace(/\/v\d+$|\.\w+(?:\/v\d+)?$/, '');
   const names = [nameOf(facts), module ?? '', facts.repository].map((name) =>
     posix
       .basename(name)

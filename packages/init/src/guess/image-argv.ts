@@ -58,7 +58,7 @@ export function isSameBuild(own: readonly string[], { argv, cwd }: ImageCommand)
     argv.length < 3 || argv.at(-1)?.startsWith('-') || /^-(?:o|tags|ldflags)$/.test(argv.at(-2) ?? '')
       ? '.'
       : (argv.at(-1) ?? '');
-  const directory = posix.join(last.endsWith('.go') ? posix.dirname(last) : last, '.').replace(/\/$/, '');
+  const directory = posix.join(last.endsWith('.go') ? posix.dirname(last) : last, '.');
   return cwd !== null && own[0] === 'go' && directory === posix.join(own.at(-1) ?? '', '.');
 }
 

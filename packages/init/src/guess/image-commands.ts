@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import type { ImageAction } from '../declared/image-build.ts';
 import { commandsOf } from '../declared/run-line.ts';
 import { anyOf, type Facts, isTracked, textOf } from '../facts.ts';
+import { isShellName } from './started.ts';
 
 export type ImageCommand = Extract<ImageAction, { readonly argv: unknown }>;
 
@@ -49,7 +50,7 @@ const MAKE_DEPTH = 4;
 function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageCommand): keyof typeof PURPOSES {
   const [program = '', ...words] = argv;
   const line = [posix.basename(program), ...words].join(' ');
-  const script = /^(?:ba)?sh$/.test(program) ? (words[0] ?? '') : program;
+  const script = isShellName(program) ? (words[0] ?? '') : program;
   const isScript = isTracked(facts, posix.join(cwd ?? '/', script));
   const [purpose = isScript ? 'build' : 'unknown'] =
     Object.entries(PURPOSES).find(([, pattern]) => pattern.test(line)) ?? [];

@@ -1,12 +1,13 @@
 // Turns the commands and copies of a Dockerfile into steps, around those of the stack.
+
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
 import type { BuildStep, Language } from '../model.ts';
+import { buildStep } from '../stacks/stack.ts';
 import { argvOf, asTolerant, FOR_SERVING, isSameBuild, withFlags } from './image-argv.ts';
 import { type ClassifiedCommand, type ImageCopy, toolsIn } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 
-const BUILD_MS = 1_800_000;
 /** Takes what the image installs globally with npm. */
 const TOOLS = '.tools';
 
@@ -57,7 +58,7 @@ export function translated(build: ImageBuild): { readonly steps: BuildStep[]; re
 }
 
 function add({ steps }: Translation, name: string, argv: BuildStep['argv'], cwd = '.'): void {
-  steps.push({ id: `${name}-${steps.length + 1}`, stage: 'build', argv, cwd, timeoutMs: BUILD_MS });
+  steps.push(buildStep(`${name}-${steps.length + 1}`, argv, { cwd }));
 }
 
 /** Places the stack's steps up to the first that matches, or else all. */

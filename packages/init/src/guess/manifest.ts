@@ -32,3 +32,6 @@ export function dependsOn(facts: Facts, name: string): string | null {
   const { dependencies, devDependencies } = manifestOf(facts) ?? {};
   return Object.hasOwn({ ...dependencies, ...devDependencies }, name) ? `${MANIFEST} depends on ${name}` : null;
 }
+
+export const goModuleOf = (facts: Facts): string | undefined =>
+  /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1];

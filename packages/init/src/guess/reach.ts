@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { DOCKERFILES } from '../declared/files.ts';
-import { type Facts, isShell, type SourceText, sources, textOf } from '../facts.ts';
+import { type Facts, isShell, type SourceText, sources } from '../facts.ts';
+import { goModuleOf } from './manifest.ts';
 import type { Started } from './started.ts';
 
 /** Code that a server does not run, unless a command or an import names it. */
@@ -99,7 +100,7 @@ function importsOf(facts: Facts, source: SourceText, inside: (directory: string)
   const here = posix.dirname(path);
   if (isShell(source)) return [...namedIn(text, '.')];
   if (path.endsWith('.go')) {
-    const module = `${/^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]}/`;
+    const module = `${goModuleOf(facts)}/`;
     const imported = [...text.matchAll(/"([\w./-]+)"/g)].filter(([, name]) => `${name}/`.startsWith(module));
     const packages = [here, ...imported.map(([, name = '']) => name.slice(module.length) || '.')];
     return packages.flatMap(inside).filter((file) => FILES.go.test(file));

@@ -6,7 +6,7 @@ import { ALONE, type Started } from './started.ts';
 
 /** Everything up to the last `&&` or `;` outside quotes, and the command after it. */
 const LAST_COMMAND = /^((?:'[^']*'|"[^"]*"|[^'"])*(?:&&|;)\s*)?([^]*)$/;
-const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
+export const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
 /** Such a variable expands to any number of interpreter flags. */
 const FLAGS = /^\$\{?\w*(?:OPTS|OPTIONS|FLAGS|ARGS)\b/;
 const MASK = /-%flags(\d+)%|%word(\d+)%/g;

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import { type BuildStep, type Doubt, declaredFact, type Guess } from '../model.ts';
+import { joined } from '../paths.ts';
 import { manifestOf } from './manifest.ts';
 
 /** A site generator that the repository uses. */
@@ -71,7 +72,7 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
       ? (/vitepress build ([^\s-]\S*)/.exec(script)?.[1] ?? (file?.startsWith('docs/') ? 'docs' : '.'))
       : root;
   const words = name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build', ...(name === 'vitepress' ? [within] : [])];
-  const output = posix.join(within, named ?? builder.output).replace(/\/$/, '');
+  const output = joined(within, named ?? builder.output);
   const isComputed = named === undefined && new RegExp(`\\b(?:${builder.key})\\s*[:(,]`).test(config);
   const base = setting(config, 'base|pathPrefix')?.replace(/\/$/, '') ?? '';
   return {

@@ -1,5 +1,6 @@
 import { type Facts, textOf } from '../facts.ts';
 import type { Doubt } from '../model.ts';
+import { VARIABLE } from './shell-line.ts';
 import { type CommandLine, plainWords } from './split-command.ts';
 import { isShellName, type Started } from './started.ts';
 
@@ -7,7 +8,6 @@ import { isShellName, type Started } from './started.ts';
 const OWN_DIRECTORY = /\$\(dirname (?:-- )?(?:"\$0"|\$0|"\$\{BASH_SOURCE(?:\[0\])?\}")\)\//g;
 const OWN_WORDS = /\s+(?:"\$@"|\$@|\$\*)/g;
 /** The script expands its variables itself. They matter only if one of them names the program. */
-const VARIABLE = /\$(?:\w+|\{\w+(?::?-[^}$]*)?\})/g;
 const UNKNOWN = '%variable%';
 
 /** Records which program a shell script becomes through `exec`, or that the shell keeps running next to it. */

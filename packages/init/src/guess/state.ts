@@ -1,7 +1,7 @@
 import { basename, posix } from 'node:path';
 import { evidence, type Facts, sources } from '../facts.ts';
 import { type Doubt, type Guess, type ProposedArgument, type Store, type Variable } from '../model.ts';
-import { isBuilt } from '../paths.ts';
+import { isBuilt, isSqliteFile, joined } from '../paths.ts';
 import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
@@ -72,7 +72,7 @@ function placeInTree(facts: Facts, { where, match }: NonNullable<ReturnType<type
 
 /** A plain relative path that stays in the program's tree, normalised; else `null`. */
 export function inTree(path: string): string | null {
-  const normal = posix.normalize(path).replace(/\/$/, '');
+  const normal = joined(path);
   return /^(?!\.\.?(?:\/|$))[\w.][\w. /-]*$/.test(normal) ? normal : null;
 }
 
@@ -83,7 +83,7 @@ export const holdsFiles = ({ tracked }: Facts, directory: string): boolean =>
   tracked.some((one) => one.startsWith(`${directory}/`) && !/\/(?:\.\w+|README[.\w]*)$/.test(one));
 
 const lyingIn = ({ untracked }: Facts): string | null =>
-  untracked.find((path) => /\.(?:db|sqlite3?)$/.test(path) && !/(?:development|test)[\w-]*\.\w+$/.test(path)) ?? null;
+  untracked.find((path) => isSqliteFile(path) && !/(?:development|test)[\w-]*\.\w+$/.test(path)) ?? null;
 
 /** Warns that a database in the working copy or the repository is not copied into the service's state. */
 export function existingData(facts: Facts, stores: readonly Store[]): readonly Doubt[] {

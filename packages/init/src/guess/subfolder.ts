@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
 import type { BuildStep } from '../model.ts';
+import { joined } from '../paths.ts';
 import { LOCKFILES } from '../stacks/node/managers.ts';
 import { findWorkspace } from '../workspace.ts';
 
@@ -50,7 +51,7 @@ export const liesAtTop = ({ outer }: Facts, path: string): boolean =>
 
 /** A step of a folder, seen from outside it. */
 export function stepIn(folder: string, { cache, ...step }: BuildStep): BuildStep {
-  const at = (path: string): string => posix.join(folder, path).replace(/\/$/, '');
+  const at = (path: string): string => joined(folder, path);
   const moved = cache && { cache: { inputs: cache.inputs.map(at), outputs: cache.outputs.map(at) } };
   const kept = step.cacheDirectories && { cacheDirectories: step.cacheDirectories.map(at) };
   return { ...step, cwd: at(step.cwd ?? '.'), ...moved, ...kept };

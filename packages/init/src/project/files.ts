@@ -1,6 +1,7 @@
 // Which files of a repository make up a Compose project. Paths begin at the repository's top.
 
 import { posix } from 'node:path';
+import { DOCKERFILES } from '../declared/files.ts';
 import { idOf } from '../names.ts';
 
 export interface FoundProjectFiles {
@@ -24,12 +25,11 @@ export const OVERRIDES = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yaml`,
 ]);
 const COMPOSE_FILE = /(?:^|[/.-])compose(?:[._-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
-const DOCKERFILE = /(?:^|[/.])(?:docker|container)file(?:[.-](?!.*(?:ignore|md)$)[\w.-]+)?$/i;
 const FOR_PRODUCTION = /(?:^|[/._-])(?:prod|production|deploy|deployment)(?:[/._-]|$)/i;
 const NOT_FOR_A_SERVER = /(?:^|\/)(?:\.devcontainer|\.github|node_modules|vendor|tests?|e2e|fixtures)\/|override/;
 const CHOICES_LIMIT = 9;
 
-export const isDockerfile = (path: string): boolean => DOCKERFILE.test(path);
+export const isDockerfile = (path: string): boolean => DOCKERFILES.test(path);
 
 export const pathsOf = ({ files, dockerfile }: FoundProjectFiles): readonly string[] =>
   dockerfile === undefined ? files : [dockerfile];

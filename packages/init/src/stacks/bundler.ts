@@ -3,7 +3,15 @@ import { findDependency } from '../guess/dependencies.ts';
 import { cached, type InstallCache, uncached } from '../guess/install-cache.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import { type BuildStep, type Doubt, declaredFact } from '../model.ts';
-import type { BuildNeeds, Follow, Stack, StackBuild, StartCandidate } from './stack.ts';
+import {
+  type BuildNeeds,
+  buildStep,
+  type Follow,
+  type Stack,
+  type StackBuild,
+  type StartCandidate,
+  unlocked,
+} from './stack.ts';
 
 const INSTALL_MS = 1_200_000;
 const GEMS = 'vendor/bundle';
@@ -11,10 +19,6 @@ const GEMS = 'vendor/bundle';
 const PROGRAMS = 'vendor/bin';
 const SERVERS = /^(?:puma|rackup|unicorn|thin|falcon|sidekiq|good_job)$/;
 
-const UNLOCKED: Doubt = {
-  what: 'Gemfile.lock is not committed, so each build takes the newest versions',
-  remedy: 'Run bundle lock, commit Gemfile.lock, and run idunn init again.',
-};
 const UNSEALED: Doubt = {
   what: '.bundle/config chooses the gems of the machine, which are not part of the release',
   remedy: 'Keep those gems installed, or remove path.system there and run idunn init again.',
@@ -67,12 +71,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     BUNDLE_WITHOUT: 'development:test',
   };
   const { cache, guess } = isSystem ? uncached('they are the gems of the machine') : cacheOf(facts);
-  const step = (id: string, ...argv: BuildStep['argv']): BuildStep => ({
-    id,
-    stage: 'build',
-    argv,
-    timeoutMs: INSTALL_MS,
-  });
+  const step = (id: string, ...argv: BuildStep['argv']) => buildStep(id, argv, { timeoutMs: INSTALL_MS });
   const paths = commands.map(({ service }) => (service.becomes ?? service).path ?? '');
   const needsPrograms = paths.some((path) => path.startsWith(PROGRAMS));
   const why = 'where Bundler finds the gems of the build';
@@ -92,7 +91,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     programDirectories: ['bin', PROGRAMS],
     registries: ['rubygems.org', 'index.rubygems.org'],
     guesses: [declaredFact(`Bundler installs the gems${isSystem ? '' : ` into ${GEMS}/`}`, 'Gemfile is there'), guess],
-    doubts: [...(isLocked ? [] : [UNLOCKED]), ...(isSystem ? [UNSEALED] : [])],
+    doubts: [...(isLocked ? [] : [unlocked('Gemfile.lock', 'bundle lock')]), ...(isSystem ? [UNSEALED] : [])],
   };
 }
 

@@ -1,10 +1,9 @@
 import { posix } from 'node:path';
 import { type Facts, isTracked, textOf } from '../facts.ts';
 import { ALONE } from '../guess/started.ts';
-import { type BuildStep, declaredFact } from '../model.ts';
-import type { Stack } from './stack.ts';
+import { declaredFact } from '../model.ts';
+import { buildStep, type Stack, unlocked } from './stack.ts';
 
-const BUILD_MS = 1_800_000;
 /** `cargo install` puts only the binary here, which keeps gigabytes of object files out of the release. */
 const INSTALLED = 'out/bin';
 
@@ -53,20 +52,12 @@ export const cargo: Stack = {
   build(facts) {
     const isLocked = isTracked(facts, 'Cargo.lock');
     const argv = ['cargo', 'install', ...(isLocked ? ['--locked'] : []), '--path', '.', '--root', 'out'] as const;
-    const steps: BuildStep[] = [
-      { id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS },
-      { id: 'prune', stage: 'build', argv: ['cargo', 'clean'], timeoutMs: BUILD_MS },
-    ];
-    const unlocked = {
-      what: 'Cargo.lock is not committed, so each build takes the newest versions',
-      remedy: 'Run cargo generate-lockfile, commit Cargo.lock, and run idunn init again.',
-    };
     return {
-      steps,
+      steps: [buildStep('build', argv), buildStep('prune', ['cargo', 'clean'])],
       programDirectories: [INSTALLED],
       registries: ['index.crates.io', 'static.crates.io'],
       guesses: [declaredFact(`${argv.join(' ')} builds it`, 'Cargo.toml is there')],
-      doubts: isLocked ? [] : [unlocked],
+      doubts: isLocked ? [] : [unlocked('Cargo.lock', 'cargo generate-lockfile')],
     };
   },
 };

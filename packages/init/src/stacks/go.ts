@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import { declaredOf, usedDockerfile } from '../declared/index.ts';
 import { CHORES, evidence, type Facts, isTracked, type SourceText, sources, textOf } from '../facts.ts';
+import { goModuleOf } from '../guess/manifest.ts';
 import { quotedWord } from '../guess/shell-line.ts';
 import { ALONE, type Started } from '../guess/started.ts';
 import { type BuildStep, declaredFact, suspicion } from '../model.ts';
-import type { BuildNeeds, Stack, StackBuild } from './stack.ts';
+import { type BuildNeeds, buildStep, type Stack, type StackBuild } from './stack.ts';
 
-const BUILD_MS = 1_800_000;
-const TEST: BuildStep = { id: 'test', stage: 'test', argv: ['go', 'test', './...'], timeoutMs: BUILD_MS };
+const TEST = buildStep('test', ['go', 'test', './...'], { stage: 'test' });
 /** The binary of the first main package. Any other is built to `out/NAME`. */
 const PROGRAM = 'out/program';
 const SERVER = /(?:^|\/)(?:server|serve|web|api|app)$/;
@@ -20,7 +20,7 @@ interface MainPackage {
 
 /** The package that the project's own build names comes first, then the root, then a name typical of a server. */
 function mainPackages(facts: Facts): readonly MainPackage[] {
-  const module = /^module\s+(\S+)/m.exec(textOf(facts, 'go.mod') ?? '')?.[1]?.replace(/\/v\d+$/, '');
+  const module = goModuleOf(facts)?.replace(/\/v\d+$/, '');
   if (module === undefined) return [];
   const tags = new Set(tagsOf(facts)?.split(/[ ,]/));
   const isMain = ({ path, text }: SourceText): boolean =>
@@ -90,7 +90,7 @@ function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Star
   const all = mainPackages(facts);
   const own = all.find(({ directory, name, output }) =>
     runs
-      ? directory === (named.endsWith('.go') ? posix.dirname(named) : named.replace(/\/$/, ''))
+      ? directory === (named.endsWith('.go') ? posix.dirname(named) : named)
       : name === posix.basename(program) || output === posix.normalize(program),
   );
   const main = own ?? (posix.basename(program) === module ? all[0] : undefined);
@@ -110,13 +110,9 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   const started = all.filter(({ output }) => paths.has(output));
   const built = started.length > 0 ? started : all.slice(0, 1);
   const from = ({ directory }: MainPackage): string => (directory === '.' ? '.' : `./${directory}`);
-  const steps = built.map(
-    (main, at): BuildStep => ({
-      id: at === 0 ? 'build' : `build-${at + 1}`,
-      stage: 'build',
-      argv: ['go', 'build', '-trimpath', ...flagsOf(facts), '-o', main.output, from(main)],
-      timeoutMs: BUILD_MS,
-    }),
+  const command = ['go', 'build', '-trimpath', ...flagsOf(facts)] as const;
+  const steps = built.map((main, at) =>
+    buildStep(at === 0 ? 'build' : `build-${at + 1}`, [...command, '-o', main.output, from(main)]),
   );
   // Go turns cgo off where it finds no compiler, and this driver then fails only at run time.
   const needsC = /mattn\/go-sqlite3 \S+$|driver\/sqlite /m.test(textOf(facts, 'go.mod') ?? '');

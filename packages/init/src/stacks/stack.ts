@@ -68,4 +68,18 @@ export interface StackBuild extends GuessedSteps {
   readonly registries?: readonly string[];
 }
 
+/** A build yields to the services, and a small server may have to compile packages. */
+export const buildStep = (id: string, argv: BuildStep['argv'], more: Partial<BuildStep> = {}): BuildStep => ({
+  id,
+  stage: 'build',
+  argv,
+  timeoutMs: 1_800_000,
+  ...more,
+});
+
+export const unlocked = (lockfile: string, command: string): Doubt => ({
+  what: `${lockfile} is not committed, so each build takes the newest versions`,
+  remedy: `Run ${command}, commit ${lockfile}, and run idunn init again.`,
+});
+
 export const NO_STEPS: GuessedSteps = { steps: [], guesses: [], doubts: [] };

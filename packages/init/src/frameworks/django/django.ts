@@ -4,8 +4,8 @@ import { evidence, type Facts, isTracked } from '../../facts.ts';
 import { declaredFact, type Variable, type Wishes } from '../../model.ts';
 import { isLoginOf } from '../../postgres/database.ts';
 import { BUILD_URL } from '../../postgres/logins.ts';
-import { installStep } from '../../stacks/python/common.ts';
 import { served } from '../../stacks/python/starts.ts';
+import { buildStep } from '../../stacks/stack.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
 import { djangoDatabase } from './postgres.ts';
 import {
@@ -110,8 +110,8 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const missing = [...folders].filter(
     (one) => one !== '.' && !facts.tracked.some((path) => path.startsWith(`${one}/`)),
   );
-  const make = missing.length === 0 ? [] : [installStep('directories', ['python3', '-c', MAKE, ...missing])];
-  const collect = installStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
+  const make = missing.length === 0 ? [] : [buildStep('directories', ['python3', '-c', MAKE, ...missing])];
+  const collect = buildStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
   const because = `it imports ${settings.module}, so the repository needs no change`;
   return {
     variables,
@@ -122,7 +122,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
       DJANGO_SETTINGS_MODULE: MODULE,
     },
     steps: [
-      installStep('settings', ['python3', '-c', WRITE, ...lines]),
+      buildStep('settings', ['python3', '-c', WRITE, ...lines]),
       ...(hasStatic && !isCollected ? [...make, collect] : []),
     ],
     ...(health === null ? {} : { health }),

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
-import { parseDocument } from 'yaml';
 import { z } from 'zod';
+import { yamlOrNone } from '../../declared/documents.ts';
 import { declaredOf } from '../../declared/index.ts';
 import { evidence, type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
@@ -45,13 +45,7 @@ function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> |
     .replaceAll(/<%=\s*Rails\.env\s*%>/g, 'production')
     .replaceAll(/<%=([^]*?)%>/g, (_, code: string) => erbValue(code))
     .replaceAll(/<%[^]*?%>/g, '');
-  const document = parseDocument(text, { merge: true, uniqueKeys: false });
-  try {
-    return document.errors.length > 0 ? null : (Table.safeParse(document.toJS()).data ?? null);
-  } catch {
-    // The YAML has an alias without an anchor.
-    return null;
-  }
+  return Table.safeParse(yamlOrNone(text)[0]).data ?? null;
 }
 
 /** The section for production, if its ERB chooses among databases. */

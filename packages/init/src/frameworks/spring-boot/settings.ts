@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { yamlOf } from '../../declared/documents.ts';
+import { yamlOrNone } from '../../declared/documents.ts';
 import { declaredOf } from '../../declared/index.ts';
 import { type Facts, textOf } from '../../facts.ts';
 import { findDependency } from '../../guess/dependencies.ts';
@@ -53,14 +53,8 @@ function settingsWith(facts: Facts, profiles: readonly string[]): SpringSettings
 }
 
 function documentsOf(file: string, text: string): readonly (readonly Property[])[] {
-  if (!file.endsWith('.properties')) {
-    try {
-      return yamlOf(text).map((one) => flattened('', one));
-    } catch {
-      // deploymentFiles names the file.
-      return [];
-    }
-  }
+  // deploymentFiles names a malformed file.
+  if (!file.endsWith('.properties')) return yamlOrNone(text).map((one) => flattened('', one));
   return text
     .split(/^[#!]---\s*$/m)
     .map((part) =>

@@ -1,7 +1,7 @@
 import { type Facts, isTracked } from '../../facts.ts';
 import { ALONE, type Started } from '../../guess/started.ts';
 import type { BuildStep, ProposedService } from '../../model.ts';
-import { type BuildNeeds, NO_STEPS, type StackBuild, type StartCandidate } from '../stack.ts';
+import { type BuildNeeds, buildStep, NO_STEPS, type StackBuild, type StartCandidate } from '../stack.ts';
 
 /** The runnable output of a build. */
 export interface Product {
@@ -13,12 +13,7 @@ export interface Product {
   readonly because: string;
 }
 
-export const buildStep = (id: string, argv: BuildStep['argv']): BuildStep => ({
-  id,
-  stage: 'build',
-  argv,
-  timeoutMs: 900_000,
-});
+export const javaStep = (id: string, argv: BuildStep['argv']): BuildStep => buildStep(id, argv, { timeoutMs: 900_000 });
 
 const OTHER_JARS = ['original-*', '*-plain.jar', '*-sources.jar', '*-javadoc.jar', '*-tests.jar'];
 
@@ -29,7 +24,7 @@ export function oneJar(directory: string, pattern: string, because: string): Pro
     directory: `${directory}/sealed`,
     service: { path: 'app.jar', interpreterArgs: ['-jar'] },
     steps: [
-      buildStep('jar', [
+      javaStep('jar', [
         'find',
         directory,
         ...chosen,

@@ -4,12 +4,10 @@ import { cached, type InstallCache, uncached } from '../../guess/install-cache.t
 import { manifestOf, scriptOf } from '../../guess/manifest.ts';
 import { plainWords } from '../../guess/split-command.ts';
 import { type BuildStep, type Doubt, declaredFact, type Guess } from '../../model.ts';
-import { NO_STEPS, type StackBuild } from '../stack.ts';
+import { buildStep, NO_STEPS, type StackBuild } from '../stack.ts';
 import { commandOf, type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
 
-/** A build yields to the services, and a small server may have to compile packages. */
-const BUILD_MS = 1_800_000;
 /** Test runners that need a browser, or that wait for changes. */
 const NOT_IN_A_BUILD = /no test specified|\b(?:playwright|cypress|test:e2e)\b|--watch\b/;
 
@@ -45,7 +43,7 @@ export function npmSteps(
   const manager = packageManager(facts);
   const prune = whole && sealed === 'packages' && !hooks ? manager.prune : null;
   const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'], cwd?: string): void =>
-    void steps.push({ id, stage, argv, ...(cwd === undefined ? {} : { cwd }), timeoutMs: BUILD_MS });
+    void steps.push(buildStep(id, argv, { stage, ...(cwd !== undefined && { cwd }) }));
   const installs = needs || whole;
   if (installs) {
     const { cache, guess } = installCache(facts, manager, prune !== null);
@@ -55,7 +53,7 @@ export function npmSteps(
       ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
       ...(cache === null ? {} : { cache }),
     };
-    steps.push({ id: 'install', stage: 'build', argv, timeoutMs: BUILD_MS, ...more });
+    steps.push(buildStep('install', argv, more));
     guesses.push(declaredFact(`${argv[0]} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {

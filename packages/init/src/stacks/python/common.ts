@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 import { type Facts, isShell, isTracked } from '../../facts.ts';
 import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
 import { liesAtTop, stepIn } from '../../guess/subfolder.ts';
-import type { BuildStep, Variable } from '../../model.ts';
-import type { BuildNeeds, Follow, GuessedSteps, Stack, StackBuild } from '../stack.ts';
+import type { Variable } from '../../model.ts';
+import { type BuildNeeds, buildStep, type Follow, type GuessedSteps, type Stack, type StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { projectScripts, pyprojectOf } from './requirements.ts';
 import { hasSourceRoot, listening, pythonStarts } from './starts.ts';
@@ -22,14 +22,6 @@ const installedIn = (facts: Facts): string =>
   facts.tracked.some((path) => /^(?:requirements|pyproject|Pipfile|uv\.lock)/.test(path) && liesAtTop(facts, path))
     ? posix.relative(`/${facts.outer?.folder}`, '/')
     : '.';
-
-export const installStep = (id: string, argv: BuildStep['argv'], cache?: BuildStep['cache'] | null): BuildStep => ({
-  id,
-  stage: 'build',
-  argv,
-  timeoutMs: 1_800_000,
-  ...(cache ? { cache } : {}),
-});
 
 /** What pip, uv and Poetry have in common. `install` makes the steps that fill `place`. */
 export function pythonStack(
@@ -82,7 +74,7 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
  * The shebang lines of a virtual environment's scripts contain the path where it was built. Only a shell uses that line
  * to start them.
  */
-const RELOCATE = installStep('relocate', [
+const RELOCATE = buildStep('relocate', [
   'python3',
   '-c',
   [
@@ -95,7 +87,7 @@ const RELOCATE = installStep('relocate', [
 ]);
 
 /** Adds a `python` command, which Debian lacks. A virtual environment already has one. */
-const PYTHON = installStep('python', [
+const PYTHON = buildStep('python', [
   'sh',
   '-c',
   `mkdir -p packages/bin && cd packages/bin && printf '#!/bin/sh\\nexec python3 "$@"\\n' > python && chmod 755 python`,
@@ -141,7 +133,7 @@ function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNe
     variables.push({ name: 'PYTHONUSERBASE', value: `{artifact:app}/${place}`, why: 'the virtual environment' });
   const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
   const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
-  const isolate = installs ? [installStep('isolate', ['python3', '-c', isolation(isVenv)])] : [];
+  const isolate = installs ? [buildStep('isolate', ['python3', '-c', isolation(isVenv)])] : [];
   const steps = [...own.steps, ...isolate, ...(hasShell ? forShell : [])];
   return {
     steps: steps.map((step) => (cwd === '.' ? step : stepIn(cwd, step))),

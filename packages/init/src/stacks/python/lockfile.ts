@@ -2,9 +2,8 @@ import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
 import { liesAtTop } from '../../guess/subfolder.ts';
 import { type BuildStep, declaredFact } from '../../model.ts';
-import type { GuessedSteps } from '../stack.ts';
+import { buildStep, type GuessedSteps, unlocked } from '../stack.ts';
 import { addedPackages } from './added.ts';
-import { installStep } from './common.ts';
 import { pyprojectOf, requirementFiles } from './requirements.ts';
 
 type Tool = 'uv' | 'poetry';
@@ -31,16 +30,15 @@ export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add
       ? cached(['pyproject.toml', lockfile, `${tool}.toml`], '.venv', `${lockfile} pins the packages`)
       : uncached(isLocked ? 'pyproject.toml refers to other files of the source' : 'no lockfile pins the packages');
   const added = addedPackages(facts).map(({ requirement }) => requirement);
-  const unlocked = {
-    what: `${lockfile} is not committed, so each build takes the newest versions`,
-    remedy: `Run ${tool} lock, commit ${lockfile}, and run idunn init again.`,
-  };
   return {
-    steps: [installStep('install', sync, cache), ...(added.length > 0 ? [installStep('add', [...add, ...added])] : [])],
+    steps: [
+      buildStep('install', sync, cache ? { cache } : {}),
+      ...(added.length > 0 ? [buildStep('add', [...add, ...added])] : []),
+    ],
     guesses: [
       declaredFact(`${tool} installs the packages into .venv/`, `${isLocked ? lockfile : 'pyproject.toml'} says so`),
       guess,
     ],
-    doubts: isLocked ? [] : [unlocked],
+    doubts: isLocked ? [] : [unlocked(lockfile, `${tool} lock`)],
   };
 }

@@ -1,9 +1,9 @@
 import { evidence, type Facts, isTracked } from '../../facts.ts';
 import { cached, type InstallCache, uncached } from '../../guess/install-cache.ts';
 import { type Doubt, declaredFact } from '../../model.ts';
-import type { StackBuild } from '../stack.ts';
+import { buildStep, type StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
-import { installStep, pythonStack } from './common.ts';
+import { pythonStack } from './common.ts';
 import { needed, productionSets, projectRequirements, pyprojectOf, requirementFiles } from './requirements.ts';
 
 const PIP = ['python3', '-m', 'pip', 'install', '--target', 'packages'] as const;
@@ -38,8 +38,8 @@ function install(facts: Facts, tests: boolean): StackBuild {
   const { cache, guess } = cacheOf(facts);
   return {
     steps: [
-      installStep('install', [...PIP, ...own, ...(isApart ? [] : added)], cache),
-      ...(isApart ? [installStep('add', [...PIP, '--upgrade', ...added])] : []),
+      buildStep('install', [...PIP, ...own, ...(isApart ? [] : added)], cache ? { cache } : {}),
+      ...(isApart ? [buildStep('add', [...PIP, '--upgrade', ...added])] : []),
     ],
     guesses: [
       declaredFact(
@@ -74,7 +74,7 @@ function withoutPackages({ texts }: Facts, isTested: boolean): StackBuild {
   const unit = evidence(tests, /^\s*(?:import unittest|from unittest)/m);
   if (unit === null || !isTested) return { steps: [], guesses: [nothing], doubts: [] };
   return {
-    steps: [{ ...installStep('test', ['python3', '-m', 'unittest']), stage: 'test' }],
+    steps: [{ ...buildStep('test', ['python3', '-m', 'unittest']), stage: 'test' }],
     guesses: [nothing, declaredFact('step "test" runs python3 -m unittest', `${unit.where} imports unittest`)],
     doubts: [],
   };

@@ -39,10 +39,8 @@ export const hasSourceRoot = (facts: Facts): boolean =>
   !isTracked(facts, 'src/__init__.py') &&
   evidence(sources(facts), /^\s*(?:from|import) src\b/m) === null;
 
-const fileOf = (where: string): string => where.replace(/:\d+$/, '');
-
-function moduleOf(facts: Facts, where: string): string {
-  const module = fileOf(where).replace(/(?:\/__init__)?\.py$/, '');
+function moduleOf(facts: Facts, path: string): string {
+  const module = path.replace(/(?:\/__init__)?\.py$/, '');
   return (hasSourceRoot(facts) ? module.replace(/^src\//, '') : module).replaceAll('/', '.');
 }
 
@@ -57,9 +55,9 @@ export function served(facts: Facts): readonly StartCandidate[] {
     if (found === null) return [];
     // Channels and middleware wrap what Django makes.
     const name = /^application\s*=/m.test(found.match.input) ? 'application' : found.match[1];
-    const application = `${moduleOf(facts, found.where)}:${name}${found === factory ? '()' : ''}`;
+    const application = `${moduleOf(facts, found.path)}:${name}${found === factory ? '()' : ''}`;
     const because = `${found.where} makes the application, and ${server} serves it`;
-    return [{ argv: [...command, application], because, isSuspected: !USUAL.test(fileOf(found.where)) }];
+    return [{ argv: [...command, application], because, isSuspected: !USUAL.test(found.path) }];
   });
 }
 
@@ -75,7 +73,7 @@ export function pythonStarts(facts: Facts): readonly StartCandidate[] {
     ...served(facts),
     ...(programs.length === 1 ? programs : []),
     ...(named === null ? [] : script(named, `${named} is there`)),
-    ...(main === null ? [] : script(fileOf(main.where), `${main.where} runs itself`)),
+    ...(main === null ? [] : script(main.path, `${main.where} runs itself`)),
   ];
 }
 

@@ -1,5 +1,6 @@
 import { isTracked } from '../../facts.ts';
-import { installStep, pythonStack } from './common.ts';
+import { buildStep } from '../stack.ts';
+import { pythonStack } from './common.ts';
 import { isManagedBy, isUvMember, venvSteps } from './lockfile.ts';
 import { productionSets, pyprojectOf } from './requirements.ts';
 
@@ -22,7 +23,7 @@ export const uv = pythonStack('.venv', {
     const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
     return {
       ...own,
-      steps: [...own.steps, ...(isPackage ? [installStep('install-project', [...sync, '--inexact'])] : [])],
+      steps: [...own.steps, ...(isPackage ? [buildStep('install-project', [...sync, '--inexact'])] : [])],
       // The packages must fit the interpreter that runs them, so uv may not take one of its own.
       buildVariables: { UV_PYTHON: 'python3', UV_PYTHON_PREFERENCE: 'only-system', UV_COMPILE_BYTECODE: '1' },
     };
