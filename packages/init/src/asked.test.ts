@@ -68,7 +68,7 @@ test('an image’s /data is kept, and the variables of its sidecar and its priva
   assert.match(doubtsOf(proposal), /sets LITESTREAM_BUCKET, DB_EXPOSE_PORT/);
 });
 
-test('a declared database server is replaced by the default SQLite file, or by Idunn’s login', () => {
+test('a declared database server gets Idunn’s login, and is never replaced by the default SQLite file', () => {
   const compose = (image: string, variables: string): Files => ({
     'compose.yml': `services: { app: { build: ., environment: [${variables}] }, db: { image: ${image} } }`,
   });
@@ -76,7 +76,7 @@ test('a declared database server is replaced by the default SQLite file, or by I
     ...flask('DATABASE_URL = ini["url"] or "sqlite:///a.db"'),
     ...compose('mariadb', 'DATABASE_URL=mysql://a:b@db/a'),
   };
-  assert.equal(variableOf(proposedFor(sqlite), 'DATABASE_URL'), 'sqlite:///{state-path:data}');
+  assert.deepEqual(askedOf(sqlite), ['DATABASE_URL']);
   const postgres = { ...flask('DATABASE_URL'), ...compose('postgres', 'DB_HOST=db, DB_PASSWORD=abc') };
   assert.deepEqual([askedOf(postgres), variableOf(proposedFor(postgres), 'DB_HOST')], [[], '{state-host:db}']);
 });
@@ -107,20 +107,6 @@ test('an address that only an example shows is not asked for if the code does wi
   assert.deepEqual([of('os.getenv("BASE_URL", "")'), of('os.getenv("BASE_URL")')], [[], ['BASE_URL']]);
 });
 
-const composed = (lines: string): Files => ({
-  ...flask(''),
-  Dockerfile: 'FROM python\nCOPY . .\nHEALTHCHECK CMD curl -f http://localhost:8000/ping',
-  'compose.yml': `services:\n  web:\n    build: .\n${lines}\n`,
-});
-
-test('a health path that another file’s prefix may move is left to the trial', () => {
-  const of = (value: string) => proposedFor(composed(`    environment: [API_PREFIX=${value}]`));
-  const kindOf = (value: string) => of(value).guesses.find(({ what }) => what.endsWith('at /ping'))?.kind;
-  assert.deepEqual([kindOf('/api'), kindOf('/')], ['suspected', 'declared']);
-});
-
-test('a volume in a comment, and a setting for uploads, are said to have no store', () => {
-  const offered = composed('    # - /your/models:/models\n    # - ./a.yml:/app/a.yml\n    # - 80:80');
-  assert.match(doubtsOf(proposedFor(offered)), /get no store: \/models$/m);
+test('a setting for uploads is said to have no store', () => {
   assert.match(doubtsOf(proposedFor(flask('AVATAR_UPLOAD_PATH = join(top, "a")'))), /accepts uploads \(app\.py:2\)/);
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { storesIn, withKeptStores } from './kept-stores.ts';
-import { proposedFor } from './testing/proposed.ts';
+import { storesIn, withKeptStores, withKeptVariables } from './kept-stores.ts';
+import { IMAGE, proposed } from './testing/declared.ts';
+import { proposedFor, variableOf } from './testing/proposed.ts';
 import { mergedText } from './write/merge.ts';
 import { recipeText } from './write/recipe.ts';
 
@@ -13,4 +14,20 @@ test('a database that an earlier init kept alone does not move into its director
   const merged = mergedText(recipe, null, recipeText(withKeptStores(proposal, old), ''), () => false);
   assert.deepEqual(storesIn(merged ?? ''), old);
   assert.equal(withKeptStores(proposal, proposal.stores), proposal);
+});
+
+test('an image keeps the store and the key that an earlier init took from its code', async () => {
+  const old = [{ id: 'data', kind: 'sqlite', path: 'shop.db' }] as const;
+  const binding = `[environment]
+DB = { slot = "state-path:data" }
+JWT_SECRET = { secret = "JWT_SECRET" }
+[secret.JWT_SECRET]
+generate = true`;
+  const proposal = await proposed({ Dockerfile: IMAGE, 'server.js': 'process.env.JWT_SECRET' });
+  const kept = withKeptVariables(withKeptStores(proposal, old), binding);
+  assert.ok(kept.kind === 'dockerfile' && !kept.doubts.some(({ isUnsafe }) => isUnsafe));
+  assert.deepEqual(
+    [kept.stores, variableOf(kept, 'DB'), variableOf(kept, 'JWT_SECRET')],
+    [old, '{state-path:data}', 'generated'],
+  );
 });

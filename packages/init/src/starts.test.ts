@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { Facts } from './facts.ts';
 import type { Proposal, Wishes } from './model.ts';
 import { propose } from './propose.ts';
+import { proposedFor } from './testing/proposed.ts';
 import { bindingText } from './write/binding.ts';
 import { recipeText } from './write/recipe.ts';
 
@@ -218,4 +219,19 @@ test('Django, which does not migrate by itself, gets its command as a migration'
   assert.match(recipeText(proposal, ''), /\[\[migration\]\]\npath = "manage.py"/);
   assert.match(bindingText(proposal, facts, { stateRoot: '/srv/state', port: 8080 }).text, /transition = "migrate"/);
   assert.equal(proposed({ ...facts, runsAsRoot: true }, 'python3', 'manage.py').migrations, 'own');
+});
+
+test('a line that ends in a command of the system runs as it is written', () => {
+  for (const line of ['node m.mjs && echo done', 'node m.mjs; true', 'sleep 1']) {
+    const files = {
+      'package.json': '{"dependencies":{"pg":"8"}}',
+      Procfile: `web: node a.js\nrelease: ${line}`,
+      'a.js': '',
+      'm.mjs': '',
+    };
+    assert.deepEqual(proposedFor(files, { postgres: true }).releaseCommand?.program.interpreterArgs, [
+      '-c',
+      `${line}\nexit`,
+    ]);
+  }
 });

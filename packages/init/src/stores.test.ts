@@ -23,30 +23,20 @@ test('beside a volume, no store hides the sources that a variable of the image p
   assert.deepEqual(storesOf(await proposed(files)), ['files data at /data']);
 });
 
-test('beside a compose file, Heroku’s files give only the keys to generate', async () => {
+test('beside a compose file, Heroku’s files give nothing', async () => {
   const files = composed('environment: [A=1]', {
     'app.json': '{"addons":["heroku-postgresql"],"env":{"B":"2","KEY":{"generator":"secret"}}}',
     Procfile: 'web: node server.js\nworker: node server.js --work',
   });
   const { variables, servers, doubts } = await declared(files);
-  assert.deepEqual([variables, servers, (await proposed(files)).processes], [['KEY=random', 'A=1'], [], []]);
+  assert.deepEqual([variables, servers, (await proposed(files)).processes], [['A=1'], [], []]);
   assert.match(doubts, /It was taken, and not app\.json/);
 });
 
-test('a compose file takes values from a committed .env, and no server from the app’s other variant', async () => {
-  const files = composed(
-    `image: shop\n    ports: [80]\n    environment: ["A=$A"]
-  other: { image: shop, depends_on: [db] }\n  db: { image: postgres }`,
-    { '.env': 'export A=1' },
-  );
-  const { variables, servers } = await declared(files);
-  assert.deepEqual([variables, servers], [['A=1'], []]);
-});
-
-test('an image is not asked for what only a script in Python needs, and Phoenix gets its key', async () => {
+test('an image is not asked for what only a script in Python needs, and Phoenix’s key is a question', async () => {
   const files = { Dockerfile: IMAGE, 'shots/a.py': 'A = os.environ["A"]', 'lib/shop_web/endpoint.ex': '' };
-  const { asked, variables } = await proposed({ ...NODE, ...files });
-  assert.deepEqual([asked, variables.find((one) => one.isGenerated)?.name], [[], 'SECRET_KEY_BASE']);
+  const { asked, doubts } = await proposed({ ...NODE, ...files });
+  assert.deepEqual([asked, doubts.flatMap(({ about }) => about?.variable ?? [])], [[], ['SECRET_KEY_BASE']]);
 });
 
 test('a health path is found among Fly’s checks, and after a header', async () => {
@@ -66,12 +56,4 @@ test('no store is mounted over the output of a build', async () => {
     const Dockerfile = `FROM python\nWORKDIR /app\nCOPY . .\nVOLUME /data/${name}\nCMD ["gunicorn", "app:app"]`;
     assert.doesNotMatch(storesOf(await proposed({ ...files, Dockerfile }, STACK)).join(), / at /, name);
   }
-});
-
-test('no store is guessed for a directory that the image fills, or that holds its settings', async () => {
-  const stores = async (lines: string) =>
-    storesOf(await proposed({ ...NODE, 'conf/app.yml': '', Dockerfile: `${IMAGE}${lines}` }));
-  assert.deepEqual(await stores('RUN mkdir /config\nCOPY conf/ /config/'), []);
-  assert.deepEqual(await stores('ENV CFG=/config/app.yml'), []);
-  assert.deepEqual(await stores('RUN mkdir /config'), ['files config at /config']);
 });

@@ -44,3 +44,13 @@ test('a folder with only a compose file is translated, and nothing outside it is
   assert.equal((await init('--overwrite')).code, 0);
   assert.match(await binding('wiki-search'), /acme\/find/);
 });
+
+test('a project that does not translate whole is first pointed to idunn up', async (t) => {
+  const root = await scratch(t);
+  await writeAll(root, {
+    'wiki/compose.yml': 'services: { wiki: { image: acme/wiki, cap_add: [NET_ADMIN] } }',
+    'fleet/fleet.toml': `schema = "idunn.fleet/v1"\nid = "a"\n[containers]\nsocket = "${root}/none"\n`,
+  });
+  const { out } = await idunn(join(root, 'wiki'), ['init', '--print', '--fleet', join(root, 'fleet')]);
+  assert.match(out, /^This project does not translate whole.*\n.* up wiki --compose compose.yml\n/);
+});

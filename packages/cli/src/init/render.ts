@@ -103,7 +103,9 @@ function renderAsWritten({ asWritten, written, target }: InitReport, style: Styl
       'This project does not translate whole. idunn up runs it as it is written, with Docker and without init:',
     ),
     `  ${asWritten}`,
-    ...(written ? [`  Before that, undo this init: run idunn remove ${target}, and delete ${dirname(RECIPE)}.`] : []),
+    ...(written
+      ? [`  Before that, undo this init: run idunn remove ${target}, and delete any ${dirname(RECIPE)}.`]
+      : []),
     '',
   ];
 }

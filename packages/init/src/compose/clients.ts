@@ -1,6 +1,8 @@
 // Which databases and Redis servers of a compose file are needed, and which service gets a login on each.
+
 import { SERVERS } from '@idunn/kernel';
 import type { Doubt, Proposal, ProposedServer, Wishes } from '../model.ts';
+import { namesServer } from '../postgres/database.ts';
 import { serverSlot } from '../servers/variables.ts';
 import { gap, leftOut } from './gaps.ts';
 import { type ComposeLogin, loginAt } from './logins.ts';
@@ -60,7 +62,9 @@ export function clientsOf(
       const isOpen = member.isContainer && (login.told.has('password') || !mayBeLocked(server.service));
       const isImplied = store === null ? isOpen || isApp : isApp && (isOwnStore || !near.some(calls));
       const isIdle = isApp && own?.isOutside && !isOwnStore && !calls(member) && login.told.size === 0;
-      const isElsewhere = isApp && store !== null && keepsDataElsewhere(store, calls(member), wishes, own);
+      const hasOther = !calls(member) && [...member.environment].some(([name, { text }]) => text && namesServer(name));
+      const isElsewhere =
+        isApp && store !== null && (hasOther || keepsDataElsewhere(store, calls(member), wishes, own));
       return (calls(member) || isImplied) && !isIdle && !isElsewhere ? { member, login } : [];
     });
     const weight = ({ login }: (typeof candidates)[number]): number => Number(login.told.has('password'));

@@ -17,6 +17,9 @@ test('each rule of the specification is followed, in files as Windows saves them
     assert.deepEqual(Object.fromEntries([...(by['web']?.environment ?? [])].map(([name, { text }]) => [name, text])), {
       FROM_FILE: '4',
       BEATEN: 'own',
+      BEFORE: 'first',
+      LAST: 'second',
+      AFTER: 'second own',
       TAG: '4',
       SHARED: 'yes',
       ID: '123456789012345678',
@@ -75,4 +78,27 @@ test('a fault is named, and never quotes a value', async () => {
   ] as const) {
     await assert.rejects(loaded({ 'compose.yml': text }, { '.env': env }), fault);
   }
+});
+
+test('a command is split as Compose splits it', async () => {
+  for (const [line, ...words] of [
+    ['sh -c "a && \\\n  b"', 'sh', '-c', 'a && \n  b'],
+    [`a '' "it's" 'x\\y' --b="c \\"d\\""`, 'a', '', "it's", 'x\\y', '--b=c "d"'],
+    ['a $$(b c) 2>log', 'a', '$(b c)'],
+    ['a && b', 'a'],
+  ]) {
+    const { by } = await loaded({ 'compose.yml': JSON.stringify({ services: { a: { image: 'a', command: line } } }) });
+    assert.deepEqual(
+      by['a']?.command?.map(({ text }) => text),
+      words,
+    );
+  }
+});
+
+test('further documents, an override of the other spelling and the project’s name count', async () => {
+  const { by } = await loaded({
+    'compose.yml': 'name: shop\nservices: { a: { image: a } }\n---\nservices: { a: { restart: always } }',
+    'docker-compose.override.yml': 'services: { a: { image: $COMPOSE_PROJECT_NAME } }',
+  });
+  assert.deepEqual([by['a']?.restart, by['a']?.image?.text], ['always', 'shop']);
 });

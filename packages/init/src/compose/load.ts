@@ -31,8 +31,8 @@ export interface ComposeProject {
   readonly top: ComposeTable;
 }
 
-/** How deep `include` and `extends` may nest, how many files they may lead to, lines to indent, and aliases. */
-const LIMITS = { depth: 16, steps: 1_000, indented: 64, aliases: 300 };
+/** How deep `include` and `extends` may nest, how many files they may lead to, and lines to indent. */
+const LIMITS = { depth: 16, steps: 1_000, indented: 64 };
 
 interface Scope {
   readonly read: ComposeReader;
@@ -184,7 +184,7 @@ function documentOf(file: string, document: Document, variables: ComposeVariable
   // JSON refuses an alias that contains itself.
   return {
     file,
-    data: tableOf(JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: LIMITS.aliases })))),
+    data: tableOf(JSON.parse(JSON.stringify(document.toJS()))),
     replaced,
   };
 }

@@ -42,6 +42,8 @@ export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts)
     const { type, source, target } = mount;
     const what = `${name}: ${source.shown || type} at ${target}`;
     if (isPassing(mount)) return [];
+    if (holdsData(mount, facts) && TOOL_CACHE.test(target))
+      return gap(`${what} hides what later builds put there: is it only for development?`, 'If so, delete its store.');
     if (holdsData(mount, facts))
       return type === 'bind' || source.unset ? gap(`${what} becomes a store, which starts empty`, COPY) : [];
     if (source.text.endsWith('.sock')) {

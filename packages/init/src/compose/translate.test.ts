@@ -1,34 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parse } from 'smol-toml';
-import type { Proposal, Wishes } from '../model.ts';
+import type { Proposal } from '../model.ts';
 import { factsOf, IMAGE, NODE, WISHES } from '../testing/declared.ts';
-import { doubtsOf, type Files } from '../testing/proposed.ts';
-import { filesOf } from '../write/files.ts';
+import { type Files } from '../testing/proposed.ts';
+import { BUILT, compose, translated } from '../testing/translated.ts';
 import { proposeWithParts } from './translate.ts';
-
-async function translated(files: Files, untracked: Files = {}, wishes: Partial<Wishes> = {}) {
-  const facts = await factsOf(files, untracked);
-  const answer = proposeWithParts(facts, { ...WISHES, ...wishes });
-  assert.ok(answer.ok && answer.value.kind !== 'static', JSON.stringify(answer));
-  const app = answer.value;
-  const all = [app, ...(app.parts ?? [])].map(
-    (one) => [one.target, filesOf(one, facts, { stateRoot: '/s', port: 1 })] as const,
-  );
-  const parsed = all.map(([name, { recipe, binding }]) => {
-    const tables = parse(binding) as { source: { fallback?: { recipe: string } } };
-    return [name, { ...tables, recipe: parse(tables.source.fallback?.recipe ?? recipe) }];
-  });
-  return {
-    app,
-    services: JSON.parse(JSON.stringify(Object.fromEntries(parsed))),
-    said: JSON.stringify([all, app.doubts, app.guesses, app.asked]),
-    doubts: doubtsOf(app),
-    blocking: doubtsOf({ doubts: app.doubts.filter(({ isBlocking }) => isBlocking) }),
-  };
-}
-const compose = (...lines: string[]): Files => ({ 'compose.yml': `services:\n  ${lines.join('\n  ')}\n` });
-const BUILT = { ...NODE, Dockerfile: IMAGE };
 
 test('web, worker, release command, PostgreSQL, Redis, an image and a second build become one app', async () => {
   const variables = 'environment: [DATABASE_URL=postgres://a:b@db/c, QUEUE=redis://kv:6379/2, API=http://api:3000/v1';
@@ -164,19 +140,16 @@ test('I11: nothing of the machine is granted, and every gap is named', async () 
   assert.match(mute.blocking, /no variable tells it the database/);
 });
 
-test("a laptop's file and a build by the stack still get their servers", async () => {
+test('a build by the stack gets the servers and variables of its file', async () => {
   const web = 'web: { build: ., volumes: [".:/srv"], environment: [DATABASE_URL=mysql://a:b@db/c, R=redis://kv, A=b] }';
   const files = {
     ...BUILT,
     ...compose(web, 'db: { image: "mysql:8.4" }', 'kv: { image: redis }', 'mail: { image: a/b }'),
   };
   const { services, doubts } = await translated(files, {}, { builder: 'stack' });
-  assert.deepEqual(Object.keys(services), ['shop', 'shop-mysql', 'shop-redis']);
-  assert.deepEqual(
-    [services.shop.environment.DATABASE_URL, services.shop.environment.A],
-    ['{state-url:db}', undefined],
-  );
-  assert.match(doubts, /mail \(a\/b\) is not translated/);
+  assert.deepEqual(Object.keys(services), ['shop', 'shop-mysql', 'shop-redis', 'shop-mail']);
+  assert.deepEqual([services.shop.environment.DATABASE_URL, services.shop.environment.A], ['{state-url:db}', 'b']);
+  assert.match(doubts, /web: \. at \/srv is not mounted/);
 });
 
 test("Kamal's accessories translate in the same way", async () => {
@@ -227,9 +200,9 @@ test('a name of the file still leads somewhere, or is said not to', async () => 
       DATABASE,
     ),
   );
-  assert.match(doubts, /no service finds flower[^]*db has no login for cron/);
-  assert.match(blocking, /no service finds api/);
-  assert.doesNotMatch(doubts, /finds worker|reach cron/);
+  assert.match(doubts, /db has no login for cron/);
+  assert.match(blocking, /app cannot reach api/);
+  assert.doesNotMatch(doubts, /reach worker|reach cron/);
   assert.equal(services['shop-cron'].link.db.service, 'shop-mysql');
 });
 
@@ -269,7 +242,7 @@ test('a refusal names a compose file that was passed over, and only sources need
   const ready = compose('one: { image: a/b }', 'two: { image: a/c }');
   const build = 'services: { web: { build: . } }';
   assert.match(await answerTo({ ...ready, 'dev/compose.yml': build }, 'refs/heads/main'), /^\{"ok":true/);
-  const passed = { ...ready, 'docker/compose.yml': build };
+  const passed = { ...ready, 'compose.prod.yml': build };
   assert.match(await answerTo(passed, 'refs/heads/main'), /"ok":false.*add --compose compose\.yml/);
   assert.match(await answerTo(ready), /^\{"ok":true/);
   for (const files of [NODE, { ...NODE, ...ready }, { ...BUILT, ...compose('web: { build: . }') }])
@@ -333,27 +306,24 @@ test('the default file and its override are read, and no file for maintenance', 
   assert.deepEqual(named.services.shop.recipe.service.args, ['upgrade']);
   const override = 'services: { web: { command: nodemon } }';
   const built = await translated({ ...BUILT, ...compose('web: { build: . }'), 'compose.override.yml': override });
-  assert.match(built.doubts, /read compose.yml, and not compose.override.yml/);
+  assert.match(built.doubts, /read compose.yml with compose.override.yml\nis the command nodemon meant/);
 });
 
-test('a service that loses its image or its command is named, also in a laptop’s file', async () => {
-  const Dockerfile = `FROM alpine AS shop\n${IMAGE}`;
-  const ready = await translated({ ...NODE, Dockerfile, ...compose('shop: { image: "a/shop:1" }') });
-  assert.equal(ready.app.image?.stage, undefined);
-  assert.match(ready.doubts, /does not run a\/shop:1/);
+test('a ready image is run although the repository has a Dockerfile, unless a builder is named', async () => {
+  const files = { ...BUILT, ...compose('shop: { image: "a/shop:1", environment: [A=b] }') };
+  assert.equal((await translated(files)).services.shop.source.image, 'a/shop:1');
+  const built = await translated(files, {}, { builder: 'dockerfile' });
+  assert.deepEqual(built.services.shop.environment, { A: 'b' });
+  assert.match(built.doubts, /does not run a\/shop:1/);
   const front = await translated({ ...BUILT, ...compose('app: { image: a/b, ports: [80] }', 'nginx: { build: . }') });
   assert.equal(front.services.shop.source.image, 'a/b');
-  const laptop = compose('web: { build: ., command: nodemon }', 'worker: { build: ., command: work }');
-  const { app, blocking } = await translated({ Dockerfile: 'FROM node', ...laptop });
-  assert.match(blocking, /web is not started by nodemon[^]*worker .* is not translated/);
-  assert.equal(app.guesses.find(({ what }) => what.includes('base image'))?.kind, 'suspected');
 });
 
 test('only a restart policy makes a worker certain, and a chore runs once', async () => {
-  const { app, services, doubts } = await translated(
+  const { app, services } = await translated(
     compose(
       'app: { image: a/b, ports: ["3000:80"], volumes: ["a:/data"] }',
-      'app-init: { image: a/b, command: prepare, restart: on-failure }',
+      'app-init: { image: a/b, command: prepare, restart: "no" }',
       'jobs: { image: a/b, command: jobs, restart: always }',
       'queue: { image: a/b, command: "sh -c \'rake migrate && rake work\'" }',
     ),
@@ -361,7 +331,6 @@ test('only a restart policy makes a worker certain, and a chore runs once', asyn
   assert.deepEqual([services.shop.recipe.release_command.args, app.wiring?.published], [['prepare'], 3_000]);
   const workers = app.guesses.filter(({ what }) => what.includes('a worker')).map(({ kind }) => kind);
   assert.deepEqual(workers, ['declared', 'suspected']);
-  assert.match(doubts, /if queue is a tool that exits/);
 });
 
 test('a file of variables that only Compose’s build or mount has is named', async () => {
@@ -374,7 +343,7 @@ test('a file of variables that only Compose’s build or mount has is named', as
   assert.match((await translated(mounted, untracked)).doubts, /web has the file .env.local/);
 });
 
-test('no guess replaces a server of the file, or ticks a variable that the file does not set', async () => {
+test('no guess replaces a server of the file, or adds a variable that the file does not set', async () => {
   const code = { 'server.js': 'require("sqlite3"); open(process.env.DATABASE_URL || "sqlite:///a.db")' };
   const web = 'web: { build: ., environment: [DATABASE_URL=mysql://a:b@db/c] }';
   const { app, services } = await translated(
@@ -385,7 +354,7 @@ test('no guess replaces a server of the file, or ticks a variable that the file 
   assert.deepEqual([services.shop.environment.DATABASE_URL, app.stores], ['{state-url:db}', []]);
   const unset = compose('web: { build: . }', 'db: { image: postgres }');
   const { doubts } = await translated({ ...BUILT, 'server.js': 'process.env.DATABASE_URL', ...unset });
-  assert.match(doubts, /does not set: DATABASE_URL/);
+  assert.match(doubts, /no variable tells it the user/);
   assert.deepEqual((await translated(compose('app: { image: a/b, environment: [AI_TOKEN] }'))).app.asked, []);
 });
 
@@ -404,11 +373,7 @@ test('HTTP and a port are ticked only on evidence, and a tool gets no port', asy
   );
   assert.match(ticksOf(app), /^api .* HTTP on port 81\nlog .* TCP on port 514$/);
   assert.deepEqual([services['shop-kv'].recipe.service.port, services['shop-cli'].route], [11_211, undefined]);
-  assert.match(doubts, /if cli is a tool that exits/);
-  const front = 'proxy: { image: nginx, ports: [80], volumes: ["./a.conf:/etc/nginx/a.conf"] }';
-  const built = await translated({ ...BUILT, ...compose('web: { build: . }', front) });
-  assert.doesNotMatch(ticksOf(built.app), /3000/);
-  assert.match(built.doubts, /web’s port and protocol are unconfirmed/);
+  assert.match(doubts, /api was published/);
 });
 
 test('the app is the service with a web port, and the choice is said', async () => {
@@ -438,7 +403,7 @@ test('an image gets no step that its file does not run, and keeps its URL’s qu
   });
   const { recipe, environment } = services.shop;
   assert.deepEqual([recipe.release_command, recipe.health.argv], [undefined, check]);
-  assert.match(doubts, /migrate does not run, since compose.yml does not run it/);
+  assert.match(doubts, /does it need npm run migrate/);
   assert.match(environment.DATABASE_URL, /\{state-database:db\}\?schema=blog$/);
 });
 

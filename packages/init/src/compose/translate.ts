@@ -137,7 +137,11 @@ function proposeMember(facts: Facts, wishes: Wishes, member: ComposeMember, wiri
     const base = again?.ok && again.value.kind !== 'static' ? again.value : own.proposal;
     const titles = stores.map((store) => SERVERS[store ?? 'redis'].title);
     const served = { ...base, doubts: base.doubts.filter(({ about }) => !titles.includes(about?.server ?? '')) };
-    return withVariables(base.image ? served : withTasks(served, member, true), member, wiring, own);
+    if (base.image) return withVariables(served, member, wiring, own);
+    // The file's values replace some of the stack's, such as NODE_ENV.
+    const wired = withVariables(withTasks(served, member, true), member, wiring, own);
+    const others = wired.doubts.filter(({ about }) => !about?.isOfDevelopment);
+    return { ...wired, doubts: [...developmentDoubts(wired), ...others] };
   }
   const { image = null } = member.dockerfile ?? {};
   const isProgram = image !== null && member.service === deploymentOf(facts).server?.service;

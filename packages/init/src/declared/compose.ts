@@ -41,7 +41,7 @@ function programIn({ services }: ComposeProject, facts: Facts): ComposeService |
     facts.tracked.some((path) => DOCKERFILES.test(path)) ||
     !facts.tracked.some((path) => MANIFEST.test(posix.basename(path)));
   return (
-    ranked.find(({ build }) => build?.context === '.') ??
+    ranked.find(({ build, ports, command }) => build?.context === '.' && (ports.length > 0 || !command)) ??
     ranked.find(({ build }) => build !== undefined && hasManifest(facts, build.context)) ??
     ranked.find((one) => mayBeReady && mayBeApp(one))
   );

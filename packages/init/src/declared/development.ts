@@ -20,6 +20,7 @@ export function developmentDoubts(
     what: `is ${line} meant for a server? It looks like development, and ${target} gets it as written`,
     remedy,
     isUnsafe: true,
+    about: { isOfDevelopment: true },
   });
   const preset = [...(built?.environment ?? [])].map(([name, { value }]) => ({ name, value }));
   const doubts = [...new Map([...preset, ...variables].map(({ name, value }) => [name, value]))].flatMap(

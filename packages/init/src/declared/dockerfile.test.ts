@@ -13,16 +13,17 @@ test("a Dockerfile is found in any folder and by a name that a file gives, but n
   assert.equal((await proposed({ ...NODE, 'ui/Dockerfile': IMAGE, 'ui/package.json': '{}' })).kind, 'node');
 });
 
-test('a stage for development is passed over', async () => {
+test('the last stage is built, with a question if it is for development', async () => {
   const Dockerfile = 'FROM node AS base\nFROM base AS live\nCMD node .\nFROM base AS dev\nCMD node .';
-  assert.equal((await proposed({ Dockerfile })).image?.stage, 'live');
+  const proposal = await proposed({ Dockerfile });
+  assert.equal(proposal.image?.stage, undefined);
+  assert.match(doubtsOf(proposal), /is the build of dev meant for a server/);
 });
 
 test('a Dockerfile that gives no image for a server is named, and the stack is taken', async () => {
   const doubling = `FROM node\nENV A=a\n${'ENV A=$A$A\n'.repeat(40)}`;
   for (const [Dockerfile, why] of [
     ['FROM node\nARG OUT=dist/*.js\nCOPY $OUT .', /copies dist, which is not in Git/],
-    ['FROM node\nCMD npm run dev', /is for development/],
     ['ARG TAG\nFROM node:$TAG', /Dockerfile:2: node:\$TAG/],
     [`FROM node\nCMD node ${'a '.repeat(100_000)}`, /Dockerfile:2: its command is longer/],
     [doubling, /Dockerfile:19: its variables expand to more/],

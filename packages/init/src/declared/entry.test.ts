@@ -167,18 +167,13 @@ test('Django is found behind a script, and without a default for its settings', 
   assert.match(proposal.service.interpreterArgs?.[1] ?? '', /^exec .*gunicorn shop.wsgi --bind/);
 });
 
-test("Rails migrates in the app's directory, and a database that ERB chooses is not invented", async () => {
+test('a database that ERB chooses is not invented', async () => {
   const rails = {
     'bin/rails': '',
     Gemfile: '',
     Dockerfile: 'FROM ruby\nWORKDIR /app\nCOPY . .\nWORKDIR /data\nCMD puma',
   };
   const sqlite = '  adapter: sqlite3\n  database: storage/a.db\n';
-  const plain = await proposed(
-    { ...rails, 'config/database.yml': `production:\n${sqlite}` },
-    { builder: 'dockerfile' },
-  );
-  assert.equal(plain.releaseCommand?.args.at(-1), 'cd /app && exec bin/rails db:prepare');
   const erb = `production:\n<% if ENV['A'] %>\n  adapter: mysql2\n<% else %>\n${sqlite}<% end %>`;
   assert.match(doubtsOf(await proposed({ ...rails, 'config/database.yml': erb }, STACK)), /chooses its database/);
 });

@@ -32,7 +32,7 @@ export const FOR_OTHERS = word(
 
 /** A command that restarts the program when a source changes, or a server that is only for development. */
 export const watches = (command: string): boolean =>
-  /(?:^|[\s:-])(?:dev|watch|reload|nodemon|runserver(?:_plus)?|watchfiles|air|go run|flask(?: \S+)* run)(?:$|[\s'])/.test(
+  /(?:(?:^|[\s:-])(?:dev|watch(?:files)?|reload|nodemon|runserver\w*|air|go run)|\bflask .*\brun)(?:$|[\s'])/.test(
     command.replaceAll(/--(?:no-|omit[= ]|without[= ])\S+/g, ''),
   );
 

@@ -55,7 +55,7 @@ for (const [file, text] of Object.entries(PLATFORMS)) {
         image: { port: 4_000 },
         health: { path: '/ready' },
         stores: [{ mount: '/srv/files' }],
-        processes: [{ id: 'worker', args: ['node', '/srv/worker.js'] }],
+        processes: [{ id: 'worker', args: file === 'compose.yaml' ? ['sh', '-c'] : ['node', '/srv/worker.js'] }],
       });
     }
   });

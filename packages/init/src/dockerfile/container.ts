@@ -1,8 +1,10 @@
 // One container, as its Dockerfile and the file that runs it declare it. No line of it comes from the app's code.
+
 import { posix } from 'node:path';
 import { publicWords } from '../compose/secrets.ts';
 import type { FoundDockerfile } from '../declared/dockerfile.ts';
 import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
+import { deploymentOf } from '../declared/index.ts';
 import { type DeploymentFile, isComposed } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
 import { plainWords } from '../guess/split-command.ts';
@@ -30,7 +32,7 @@ export function proposeContainer(
 ): Proposal {
   const { path = '', context = '', stage, args = [], registries = [], image = null } = dockerfile ?? {};
   const [port, health] = [portOf(run, image), healthOf(facts, wishes, run, image)];
-  const { stores, scratch, guesses: kept } = volumesOf(wishes, target, run, image);
+  const { stores, scratch, guesses: kept } = volumesOf(facts, wishes, target, run, image);
   const given = wishes.start.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value)));
   const command = given.length > 0 ? given : commandOf(run);
   // An empty entrypoint takes the image's away.
@@ -89,7 +91,13 @@ function commandOf(run: DeploymentFile | null): readonly string[] {
 }
 
 /** Each volume becomes a store at the same path. */
-function volumesOf(wishes: Wishes, target: string, run: DeploymentFile | null, image: FoundDockerfile['image']) {
+function volumesOf(
+  facts: Facts,
+  wishes: Wishes,
+  target: string,
+  run: DeploymentFile | null,
+  image: FoundDockerfile['image'],
+) {
   const named = [
     ...(image?.volumes ?? []).filter(({ value }) => !TOOL_CACHE.test(value)),
     ...(run?.volumes ?? []).map((value) => ({ value, where: run?.file })),
@@ -101,8 +109,11 @@ function volumesOf(wishes: Wishes, target: string, run: DeploymentFile | null, i
   const all = [...sources.keys()];
   const outermost = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
   const kept = outermost.filter((path) => !TEMPORARY.test(path));
+  // The stores of the repository's own program are named after the last part of their paths.
+  const isOwn = image !== null && run?.service?.name === deploymentOf(facts).server?.service?.name;
+  const stores = volumeStores(isOwn ? kept.map((path) => `/${posix.basename(path)}`) : kept);
   return {
-    stores: volumeStores(kept),
+    stores: stores.map((store, at) => ({ ...store, mount: kept[at] ?? store.mount })),
     scratch: outermost.filter((path) => !kept.includes(path) && path !== '/tmp'),
     guesses: kept.map((path) =>
       declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),

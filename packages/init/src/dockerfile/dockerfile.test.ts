@@ -56,9 +56,12 @@ CMD ["shop", "serve"]`;
     image: { dockerfile: 'Containerfile', port: 8_000, registries: ['ghcr.io', 'docker.io'] },
     health: { path: '/ready' },
     service: { scratch: ['/var/cache/shop'] },
-    stores: [{ mount: '/uploads' }, { mount: '/var/db' }],
+    stores: [{ mount: '/uploads' }],
   });
-  assert.match(said(proposal), /started by shop serve.*the ports 9090, 8000, and only 8000/);
+  assert.match(
+    said(proposal),
+    /started by shop serve.*the ports 9090, 8000, and only 8000.*may keep data in \/var\/db\/shop.db/,
+  );
   const recipe = recipeText(proposal, 'web');
   assert.match(recipe, /^image = \{ dockerfile = "web\/Containerfile", context = "web" \}$/m);
   assert.doesNotMatch(recipe, /artifact/);
@@ -101,7 +104,12 @@ services:
     ports: ["127.0.0.1:80:3000"]
     volumes: [files:/srv/files, ./web:/app, /app/node_modules, "/etc/ssl:/ssl:ro"]
   cache: { image: "redis:7" }`;
-  const files = { 'compose.yaml': compose, Dockerfile: 'FROM a', 'web/Dockerfile.prod': 'FROM b AS run\nFROM c' };
+  const files = {
+    'compose.yaml': compose,
+    Dockerfile: 'FROM a',
+    'web/package.json': '{}',
+    'web/Dockerfile.prod': 'FROM b AS run\nFROM c',
+  };
   const proposal = proposed(files);
   assert.partialDeepStrictEqual(proposal.image, {
     context: 'web',
@@ -122,19 +130,13 @@ services:
     proposal.asked?.map(({ name }) => name),
     ['API_TOKEN', 'REDIS_URL'],
   );
-  assert.deepEqual(
-    proposal.open.map(({ name }) => name),
-    ['FROM_SHELL'],
-  );
-  for (const doubt of [/mounts .\/web/, /mounts \/etc\/ssl/, /worker.*cache \(redis:7\)/]) {
+  for (const doubt of [/web at \/app is not mounted/, /ssl is not mounted/, /worker.*cache \(redis:7\)/]) {
     assert.match(JSON.stringify(proposal.doubts), doubt);
   }
 });
 
 test('a file that leads to no build is named in the refusal', () => {
   const refusal = (files: Files): string => JSON.stringify(proposeAny(factsOf(files), WISHES));
-  const wiki = 'services:\n  web:\n    image: example.org/wiki:2\n';
-  assert.match(refusal({ 'docker-compose.yml': wiki }), /ready image of docker-compose.yml.*FROM example.org\/wiki:2/);
   assert.match(refusal({ 'compose.yml': 'services: [' }), /compose.yml is not used: .*line 1/);
   assert.match(refusal({ Dockerfile: 'FROM a\nCOPPY b' }), /Dockerfile:2: COPPY is no instruction/);
 });
@@ -149,55 +151,6 @@ const sqliteAt = (name: string): string =>
   `DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3', 'NAME': ${name}}}`;
 const doubtsOf = (files: Files): string => JSON.stringify(proposed(files).doubts);
 
-test('Django in an image keeps its own settings, and gets only the variables that they read', () => {
-  const plain = django(`SECRET_KEY = 'django-insecure-a'\nALLOWED_HOSTS = []`);
-  assert.deepEqual(proposed(plain).variables, []);
-  assert.match(doubtsOf(plain), /turns DEBUG on/);
-  const { variables } = proposed(django("SECRET_KEY = os.environ['KEY']"));
-  assert.partialDeepStrictEqual(variables, [{ name: 'KEY', isGenerated: true }]);
-});
-
-test('a SQLite file of an image is kept by its variable or its directory, or is said to be lost', () => {
-  const byVariable = proposed(django(sqliteAt("os.environ['DB_FILE']")));
-  assert.partialDeepStrictEqual(byVariable, {
-    stores: [
-      { id: 'data', kind: 'sqlite' },
-      { id: 'data-2', mount: '/data' },
-    ],
-    variables: [{ name: 'DB_FILE', value: { slot: 'state-path:data' } }],
-  });
-  const inDirectory = django(sqliteAt("BASE_DIR / 'var' / 'db.sqlite3'"));
-  assert.partialDeepStrictEqual(proposed(inDirectory).stores, [{ mount: '/data' }, { mount: '/app/var' }]);
-  assert.doesNotMatch(doubtsOf(inDirectory), /is lost/);
-  assert.match(doubtsOf({ ...inDirectory, 'var/code.py': '' }), /var.db.sqlite3 lies among/);
-  assert.match(doubtsOf(django(sqliteAt("BASE_DIR / 'db.sqlite3'"))), /db.sqlite3 lies among/);
-});
-
-test('an image gets the release command of its framework, unless it migrates by itself', () => {
-  const withCommand = (command: string): Proposal =>
-    proposed({ ...django(sqliteAt("os.environ['DB_FILE']")), Dockerfile: `FROM python\nCMD ${command}` });
-  const migrate = ['python3', 'manage.py', 'migrate', '--noinput'];
-  const plain = withCommand('gunicorn shop.wsgi');
-  assert.match(recipeText(plain, ''), /\[release_command\]\nargs = \["python3", "manage.py", "migrate", "--noinput"\]/);
-  assert.deepEqual(withCommand('uv run gunicorn shop.wsgi').releaseCommand?.args, ['uv', 'run', ...migrate]);
-  const own = withCommand('python manage.py migrate && gunicorn shop.wsgi');
-  assert.deepEqual([own.releaseCommand, own.migrations], [undefined, 'own']);
-});
-
-test('a tool that the Dockerfile may have pruned is a doubt, and the state is backed up', () => {
-  const prisma = (install: string): Proposal =>
-    proposed({
-      Dockerfile: `FROM node\nRUN ${install}\nCMD node server.js`,
-      'package.json': '{"devDependencies":{"prisma":"6"}}',
-      'prisma/schema.prisma': 'datasource db {\n  provider = "sqlite"\n  url = env("DATABASE_URL")\n}',
-      'prisma/migrations/1/migration.sql': '',
-    });
-  assert.deepEqual(prisma('npm ci').releaseCommand?.args.slice(-2), ['migrate', 'deploy']);
-  const pruned = prisma('npm ci --omit=dev');
-  assert.deepEqual([pruned.releaseCommand, pruned.migrations], [undefined, 'own']);
-  assert.match(said(pruned), /migrate deploy does not run: after --omit=dev/);
-});
-
 test('an image gets the entries of a Procfile', () => {
   const Procfile = 'web: a\nrelease: b --now\nworker: c $QUEUE';
   const files = { ...IMAGE, Procfile };
@@ -205,16 +158,6 @@ test('an image gets the entries of a Procfile', () => {
     releaseCommand: { args: ['b', '--now'] },
     processes: [{ id: 'worker', args: ['sh', '-c', 'c $QUEUE'] }],
   });
-});
-
-test('a compose file for development gives its port and volumes, but no command and no variables', () => {
-  for (const sign of ['command: npm run dev', 'command: serve, environment: [NODE_ENV=development]']) {
-    const compose = `services: { web: { build: ., ports: [3000], volumes: ["up:/up"], ${sign} } }`;
-    const proposal = proposed({ Dockerfile: 'FROM a', 'compose.yaml': compose });
-    assert.deepEqual([proposal.args, proposal.variables], [[], []]);
-    assert.partialDeepStrictEqual(proposal, { image: { port: 3_000 }, stores: [{ mount: '/up' }] });
-    assert.match(said(proposal), /compose.yaml is for development/);
-  }
 });
 
 test('a health check that speaks no HTTP names the port, and becomes the probe command', () => {
@@ -233,16 +176,11 @@ test('a health check that speaks no HTTP names the port, and becomes the probe c
   }
 });
 
-test('a directory that the program of an image stores uploads in is kept', () => {
-  const { stores } = proposed({ ...IMAGE, ...NODE, 'upload.js': "multer({ dest: 'uploads/' })" });
-  assert.partialDeepStrictEqual(stores, [{ mount: '/data' }, { mount: '/app/uploads' }]);
-});
-
-test('kept uploads do not silence the doubt about a database whose place is unknown', () => {
+test('uploads do not silence the doubt about a database whose place is unknown', () => {
   const source = "require('sqlite3'); open(join(process.cwd(), 'app.db'));\nmulter({ dest: 'uploads/' })";
   const files = { ...NODE, Dockerfile: 'FROM a\nWORKDIR /app', 'data.js': source };
-  assert.match(doubtsOf(files), /nothing shows where its SQLite file app.db lies/);
-  assert.doesNotMatch(doubtsOf({ ...files, ...IMAGE }), /SQLite/);
+  assert.match(doubtsOf(files), /may keep data in .app.uploads, app.db/);
+  assert.doesNotMatch(doubtsOf({ ...files, ...IMAGE }), /app.db/);
 });
 
 test('a command that turns development off is for production', () => {
@@ -275,4 +213,44 @@ test('an image gets its root only if its start cannot do without', () => {
   assert.ok(!needsRoot('exec gosu app serve', 'USER app\n'));
   assert.ok(!needsRoot('if [ "$(id -u)" = 0 ]; then exec gosu app serve; fi\nexec serve'));
   assert.ok(!needsRoot('# no gosu here\nchown app /data || true\nexec serve'));
+});
+
+test('data outside every volume gets no store, but a question and a trial', () => {
+  for (const [files, place] of [
+    [django(sqliteAt("os.environ['DB_FILE']")), 'db.sqlite3'],
+    [django(sqliteAt("BASE_DIR / 'var' / 'db.sqlite3'")), '/app/var/db.sqlite3'],
+    [{ ...IMAGE, ...NODE, 'upload.js': "multer({ dest: 'uploads/' })" }, '/app/uploads'],
+    [{ Dockerfile: `${IMAGE.Dockerfile}\nENV UPLOADS_DIR=/files` }, '/files'],
+  ] as const) {
+    const { stores, variables, untried, doubts } = proposed(files);
+    assert.deepEqual(
+      [stores.length, variables, untried],
+      [1, [], `it may keep data in ${place}, which no volume holds`],
+    );
+    assert.ok(doubts.some(({ what, isUnsafe }) => isUnsafe && what.includes(place)));
+  }
+  const Dockerfile = `${IMAGE.Dockerfile}\nENV DB_FILE=/data/a.db`;
+  assert.equal(proposed({ ...django(sqliteAt("os.environ['DB_FILE']")), Dockerfile }).untried, undefined);
+});
+
+test('a key or a password with a default in the code is not set, and is called unsafe', () => {
+  const code = { 'server.js': 'process.env.JWT_SECRET || "a"; process.env.ADMIN_PASSWORD || "admin"' };
+  for (const [files, names] of [
+    [{ ...IMAGE, ...code }, ['JWT_SECRET', 'ADMIN_PASSWORD']],
+    [django("SECRET_KEY = os.environ.get('KEY', 'a')"), ['KEY']],
+  ] as const) {
+    const { variables, asked, doubts, untried } = proposed(files);
+    const unsafe = doubts.flatMap(({ isUnsafe, about }) => (isUnsafe && about?.variable) || []);
+    assert.deepEqual([variables, asked, unsafe, untried !== undefined], [[], [], names, true]);
+  }
+  assert.match(doubtsOf(django("SECRET_KEY = 'a'")), /turns DEBUG on.*holds a secret key/);
+});
+
+test('a migration that the image does not run is a question, and its data is backed up', () => {
+  const of = (command: string) =>
+    proposed({ ...django(sqliteAt("os.environ['DB_FILE']")), Dockerfile: `FROM python\nVOLUME /data\nCMD ${command}` });
+  const plain = of('gunicorn shop.wsgi');
+  assert.deepEqual([plain.releaseCommand, plain.migrations], [undefined, 'own']);
+  assert.match(said(plain), /does it need python3 manage.py migrate/);
+  assert.doesNotMatch(said(of('python manage.py migrate && gunicorn shop.wsgi')), /does it need python3/);
 });

@@ -11,6 +11,7 @@ import { frameworksOf, type MergedSettings, settingsOf } from '../frameworks/ind
 import { purposeOf, readVariables } from '../guess/environment.ts';
 import { guessMigrations } from '../guess/migrations.ts';
 import { reachedBy } from '../guess/reach.ts';
+import { SQLITE_URL } from '../guess/state.ts';
 import { withUploads } from '../guess/uploads.ts';
 import type { Doubt, Proposal, Wishes } from '../model.ts';
 import { isSqliteFile, isWithin } from '../paths.ts';
@@ -54,17 +55,20 @@ function unkeptPlaces(
     // A server or a volume probably holds a database whose place is only a guess.
     ({ kind, guess }) => kind === 'files' || !(hasServer || (stores.length > 0 && guess !== undefined)),
   );
-  const mounts = inCode.flatMap(({ mount }) => (mount ? posix.resolve(image.workingDirectory, mount) : []));
-  const outside = mounts.filter((path) => !stores.some(({ mount }) => isWithin(path, mount)));
-  if (stores.length > 0) return outside;
-  const isPlace = (name: string, value: string): boolean => purposeOf(name) === 'state-root' || isSqliteFile(value);
-  const inImage = [
-    ...(textOf(facts, proposal.image?.dockerfile ?? '')
-      ?.replaceAll('=', ' ')
-      .match(USUAL_VOLUME) ?? []),
-    ...[...image.environment].flatMap(([name, { value }]) => (isPlace(name, value) ? value : [])),
-  ];
-  return [...new Set([...outside, ...inImage, ...inCode.flatMap(({ path, mount }) => (mount ? [] : path))])];
+  const values = new Map([...image.environment, ...proposal.variables.map((one) => [one.name, one] as const)]);
+  const inVariables = [...values].flatMap(([name, { value }]) =>
+    typeof value === 'string' && (purposeOf(name) === 'state-root' || isSqliteFile(value))
+      ? value.replace(SQLITE_URL, '')
+      : [],
+  );
+  const dockerfile = stores.length > 0 ? '' : (textOf(facts, proposal.image?.dockerfile ?? '') ?? '');
+  const usual = dockerfile.replaceAll('=', ' ').match(USUAL_VOLUME) ?? [];
+  const outside = [...inCode.flatMap(({ mount }) => mount ?? []), ...inVariables, ...usual]
+    .map((path) => posix.resolve(image.workingDirectory, path))
+    .filter((path) => !stores.some(({ mount }) => isWithin(path, mount)));
+  // Without a variable that names its place, the program chooses one itself.
+  const unplaced = inCode.filter(({ mount, guess }) => !mount && !inVariables[0] && (!guess || stores.length === 0));
+  return [...new Set([...outside, ...unplaced.map(({ path }) => path)])];
 }
 
 function unrunMigration(

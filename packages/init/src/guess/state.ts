@@ -13,7 +13,7 @@ const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Pa
 /** The directory is a separate option: `{ db: 'a.db', dir: './var' }`. */
 const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]/;
 /** The prefixes of URLs that name a SQLite file. */
-const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
+export const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
 
 export interface GuessedState {
   readonly stores: readonly Store[];

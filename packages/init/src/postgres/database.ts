@@ -24,6 +24,8 @@ export interface FoundDatabase {
 
 /** These drivers reach only their maker's service. */
 const HOSTED_ONLY = /^(?:@neondatabase\/serverless|@vercel\/postgres|@prisma\/(?:adapter-neon|extension-accelerate))$/;
+/** A SQLite file, or a host that is neither the developer's machine nor a service of the same file. */
+const ELSEWHERE = /^(?:sqlite|file:)|^(?:[\w+:]+\/\/(?:[^/]*@)?)?(?!127\.0\.0\.1|host\.docker)[\w-]+\.[^@]*$/;
 export const ASKED = 'you said --postgres';
 
 /**
@@ -42,7 +44,8 @@ export function decidePostgres(facts: Facts, wishes: Wishes, given: readonly str
     embedsWorkload(facts) !== null ||
     wishes.stores.some(({ kind }) => kind === 'sqlite') ||
     findDependency(facts, HOSTED_ONLY) !== null ||
-    given.some(namesServer);
+    given.some(namesServer) ||
+    platform?.variables?.some(({ name, written }) => namesServer(name) && ELSEWHERE.test(written ?? ''));
   return wishes.postgres === undefined && isRuledOut ? { ...wishes, postgres: false } : wishes;
 }
 

@@ -12,7 +12,8 @@ NESTED=\${MISSING:-\${TAG}x}
 YAML: style
 COMPOSE_PROFILES=on
 `,
-  'web.env': 'FROM_FILE=$TAG\nBEATEN=file\nTAG\n',
+  'web.env': 'FROM_FILE=$TAG\nBEATEN=file\nTAG\nLAST=first\n',
+  'later.env': 'BEFORE=$LAST\nLAST=second\nAFTER=$LAST $BEATEN\n',
   'base/common.yml': `services:
   root: { build: ./ctx, volumes: ["./d:/d", "old:/same"], environment: [A=root, B=root], expose: [1] }
   base: { extends: root, command: base, environment: { B: base }, env_file: own.env }
@@ -28,7 +29,7 @@ services:
   web:
     <<: *common
     image: acme/web:\${TAG}
-    env_file: [web.env, { path: none.env, required: false }]
+    env_file: [web.env, later.env, { path: none.env, required: false }]
     command: serve --name "a b" 'c $$D' e\\ f
     environment:
       <<: *variables
