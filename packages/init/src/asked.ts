@@ -18,6 +18,7 @@ import {
 } from './model.ts';
 import { isVariableName } from './names.ts';
 import { login, loginPartOf } from './postgres/logins.ts';
+import { needed } from './stacks/python/requirements.ts';
 
 /** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
 const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
@@ -103,6 +104,10 @@ export function withAskedVariables(
   const onlyAsks = proposal.image !== undefined || isComplete(facts);
   const questions: Doubt[] = [];
   const question = (name: string, why: string, value: string, isUnsafe: boolean): void => {
+    // A Dockerfile leaves its secrets to the operator. A trial asks Django and Flask for their key, and no other app.
+    const isTried = name.endsWith('SECRET_KEY') && needed(facts).some((one) => one === 'django' || one === 'flask');
+    if (isUnsafe && value === '' && !stated && !preset.has(name) && !isTried)
+      return void asked.set(name, { name, why, isSecret: true });
     const remedy = `If so, run idunn env set ${proposal.target} ${name}${value ? `=${value}` : ' --secret'}.`;
     questions.push({
       what: `does it need your own ${name}? ${why}`,

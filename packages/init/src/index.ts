@@ -15,7 +15,7 @@ export { forks } from './guess/health.ts';
 export { isInterpreter } from './guess/interpreted.ts';
 export { NO_START } from './guess/start.ts';
 export { type ImageSummary, imageServiceOf } from './image-service.ts';
-export { storesIn, withKeptStores, withKeptVariables } from './kept-stores.ts';
+export { storesIn, withKeptSettings, withKeptStores } from './kept-stores.ts';
 export type { ProposedLaunch, ProposedWiring } from './model.ts';
 export {
   type AnyProposal,

@@ -1,4 +1,5 @@
 import { generatedSecret } from './asked.ts';
+import { IN_IMAGE } from './dockerfile/container.ts';
 import { type AnyProposal, declaredFact, type Store, type Variable } from './model.ts';
 import { isWithin } from './paths.ts';
 import { sectionsOf, valueAt, valueIn } from './write/sections.ts';
@@ -43,24 +44,31 @@ export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): A
   };
 }
 
-/** An earlier `init` took keys and places from an image's code. Without them, the app would use its defaults. */
-export function withKeptVariables(proposal: AnyProposal, binding: string): AnyProposal {
+/** An earlier `init` gave an image keys, settings and a migration from its code. The app must not lose them. */
+export function withKeptSettings(proposal: AnyProposal, recipe: string, binding: string): AnyProposal {
   if (proposal.kind !== 'dockerfile') return proposal;
+  const wasImage = valueIn(sectionsIn(recipe), 'service', 'image') !== undefined;
+  const args = valueIn(sectionsIn(recipe), 'release_command', 'args');
+  const migrates = wasImage && Array.isArray(args) && proposal.doubts.some(({ about }) => about?.isOfMigration);
   const sections = sectionsIn(binding);
   const ids = [...proposal.stores, proposal.postgres ?? []].flat().map(({ id }) => id);
-  const why = 'as in the earlier binding';
+  const why = 'the earlier binding has it';
   const kept = (sections.find(({ name }) => name === 'environment')?.entries ?? [])
     .filter(({ key }) => proposal.variables.every(({ name }) => name !== key))
-    .flatMap(({ key: name, value: written }): Variable | [] => {
+    .flatMap(({ key: name, value: written, lead }): Variable | [] => {
       if (valueIn(sections, `secret.${name}`, 'generate') === true) return generatedSecret(name, why);
+      // A value that came from a deployment file goes when that file drops it.
+      const isFromCode = wasImage && lead.includes('#') && !lead.includes('# as in ');
+      if (isFromCode && typeof written === 'string' && !written.includes('{')) return { name, value: written, why };
       const value = typeof written === 'string' ? written : `{${String(valueAt(written, ['slot']))}}`;
       return value.includes('{state-') && ids.some((id) => value.includes(`:${id}}`)) ? { name, value, why } : [];
     });
   const isOpen = (name?: string): boolean => kept.every((one) => one.name !== name);
+  const { migrations: _, ...released } = proposal;
   return {
-    ...proposal,
+    ...(migrates ? { ...released, releaseCommand: { program: IN_IMAGE, args } } : proposal),
     variables: [...proposal.variables, ...kept],
     asked: (proposal.asked ?? []).filter(({ name }) => isOpen(name)),
-    doubts: proposal.doubts.filter(({ about }) => isOpen(about?.variable)),
+    doubts: proposal.doubts.filter(({ about }) => isOpen(about?.variable) && !(migrates && about?.isOfMigration)),
   };
 }

@@ -38,6 +38,7 @@ export interface Doubt {
     /** A server's title. */
     readonly server?: string;
     readonly variable?: string;
+    readonly isOfMigration?: true;
     readonly isOfDevelopment?: true;
     /** The file whose translation settles it. */
     readonly servicesOf?: string;

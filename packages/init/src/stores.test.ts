@@ -33,10 +33,13 @@ test('beside a compose file, Heroku’s files give nothing', async () => {
   assert.match(doubts, /It was taken, and not app\.json/);
 });
 
-test('an image is not asked for what only a script in Python needs, and Phoenix’s key is a question', async () => {
+test('an image is not asked for what only a script in Python needs, and Phoenix’s key is asked for', async () => {
   const files = { Dockerfile: IMAGE, 'shots/a.py': 'A = os.environ["A"]', 'lib/shop_web/endpoint.ex': '' };
-  const { asked, doubts } = await proposed({ ...NODE, ...files });
-  assert.deepEqual([asked, doubts.flatMap(({ about }) => about?.variable ?? [])], [[], ['SECRET_KEY_BASE']]);
+  const { asked } = await proposed({ ...NODE, ...files });
+  assert.deepEqual(
+    asked?.map(({ name }) => name),
+    ['SECRET_KEY_BASE'],
+  );
 });
 
 test('a health path is found among Fly’s checks, and after a header', async () => {

@@ -12,8 +12,8 @@ import {
   readEngine,
   type Store,
   type Wishes,
+  withKeptSettings,
   withKeptStores,
-  withKeptVariables,
   withTools,
 } from '@idunn/init';
 import { placeInFleet } from '@idunn/install/setup';
@@ -133,7 +133,7 @@ async function initialise(
   const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
   const stored = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
   const binding = known.ok ? await textAt(bindingFileOf(known.value.directory, target)) : null;
-  const proposal = withKeptVariables(stored, binding ?? '');
+  const proposal = withKeptSettings(stored, tree.recipe ?? '', binding ?? '');
   const { domain: domains = [] } = options;
   const published = wiring?.published ?? 0;
   const bindings = known.ok && published >= FIRST_OPEN_PORT && join(known.value.directory, 'bindings');

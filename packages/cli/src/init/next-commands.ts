@@ -16,7 +16,7 @@ export async function nextCommands(
   lacksSecrets: boolean,
   servers: ServersToAdd,
 ): Promise<Pick<InitReport, 'next' | 'postgres' | 'asWritten'>> {
-  const [{ proposal, wiring, recipe }] = drafts;
+  const [{ proposal, wiring, recipe, binding }] = drafts;
   const paths = changed.map(({ path }) => path);
   const [{ target }, push] = [proposal, fleet.push === true && drafts.some((one) => one.recipe !== null)];
   const needsServer = 'postgres' in proposal && !wiring?.servers?.some(({ kind }) => kind === 'postgres');
@@ -47,7 +47,8 @@ export async function nextCommands(
     `${idunn} up ${target}${from}`,
   ];
   const files = wiring?.partlyTranslated?.flatMap((file) => ['--compose', file]);
-  const other = files && { asWritten: `${idunn} up ${target} ${shellLine(files)}` };
+  // Whoever runs init again has chosen the translation.
+  const other = files && binding.before === null && { asWritten: `${idunn} up ${target} ${shellLine(files)}` };
   if (!needsServer) return { next, ...other };
   const postgres = {
     hosted: `${idunn} secret set ${target} postgres`,

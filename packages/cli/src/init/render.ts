@@ -102,10 +102,8 @@ function renderAsWritten({ asWritten, written, target }: InitReport, style: Styl
     style.bold(
       'This project does not translate whole. idunn up runs it as it is written, with Docker and without init:',
     ),
+    ...(written ? [`  # First undo this init: run idunn remove ${target}, and delete any ${dirname(RECIPE)}.`] : []),
     `  ${asWritten}`,
-    ...(written
-      ? [`  Before that, undo this init: run idunn remove ${target}, and delete any ${dirname(RECIPE)}.`]
-      : []),
     '',
   ];
 }

@@ -34,7 +34,8 @@ export function unusedGap(
   const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));
   if (own?.isOutside) {
     const remedy = `If the server runs the file as it is, add --compose ${files.join(' --compose ')}.`;
-    return gap(what, remedy);
+    if (!mayBeApp(service)) return gap(what, remedy);
+    return { what: `${what}. Is it your app? Then that lacks its variables and volumes`, remedy, isUnsafe: true };
   }
   if (serverIn(service) !== null)
     return gap(`${what}: the app keeps its data elsewhere`, 'If it needs one, use idunn add.');
@@ -59,7 +60,10 @@ export function choiceGaps(
   const others = passed.length === 0 ? '' : `, and not ${passed.slice(0, 6).join(', ')}${passed[6] ? ' and more' : ''}`;
   if (facts.compose?.chosen[0] === undefined && passed.length + files.length > 1)
     doubts.push(
-      gap(`init read ${files.join(' with ')}${others}`, 'If the server runs other files, name each with --compose.'),
+      gap(
+        `init read ${files.join(' with ')}${others}`,
+        `If the server runs other files, name each, as in --compose ${files[0]}.`,
+      ),
     );
   const rivals = siblings.filter((one) => own === null && mayBeApp(one) && (isPublic(one) || !isPublic(app)));
   const taken = `is ${app.name} the app? It was taken, and not ${rivals.map(({ name }) => name).join(', ')}`;

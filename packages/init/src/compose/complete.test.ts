@@ -12,6 +12,7 @@ const VALUES = {
   BASE_URL: 'http://localhost:3000',
   HOME_PAGE: 'https://example.org',
   EMPTY: '',
+  LOGIN_PAGE: '/login',
 };
 const CODE = {
   ...BUILT,
@@ -82,7 +83,7 @@ test('a service’s role follows from its ports, whatever its name holds', async
 test('a file with only servers and tools gives the repository’s program its servers', async () => {
   const { services } = await translated({
     ...CODE,
-    ...compose('db: { image: postgres }', 'mail: { image: a/mailpit, ports: [8025] }'),
+    ...compose('db: { image: postgres }', 'mail: { image: a/unknown-tool, ports: [8025] }'),
   });
   assert.deepEqual(
     [Object.keys(services), services.shop.environment],

@@ -71,7 +71,7 @@ const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
 const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
 
-export const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|PIN|AUTH|CRED|PRIVATE|CODE|SEED|HASH|SIGN/i;
+const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|PIN|AUTH|CRED|PRIVATE|CODE|SEED|HASH|SIGN/i;
 const SETTING = new RegExp(
   '(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P?[UG]ID|ENV(?:IRONMENT)?|MODE|' +
     'TIMEOUT|SIZE|USER(?:NAME)?|DB|DATABASE|NAME|HOST(?:NAME)?|DOMAIN|DRIVER|CONNECTION|SCHEMA|WORKERS)$',

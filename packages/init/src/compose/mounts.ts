@@ -32,9 +32,9 @@ export function holdsData(mount: ComposeMount, facts: Facts): boolean {
   const { type, source, target, isReadOnly } = mount;
   if (isPassing(mount) || TEMPORARY.test(target)) return false;
   if (type !== 'bind') return type === 'volume' && !(source.unset && FILE.test(target));
-  const isFilled = DATA.test(target) ? holdsCode(mount, facts) : filesIn(mount, facts).length > 0;
-  const isFile = FILE.test(target) || FILE.test(source.text);
-  return !isReadOnly && !isFilled && !isFile && source.text !== '.' && !OF_THE_SYSTEM.test(source.text);
+  if (isReadOnly || FILE.test(target) || source.text === '.') return false;
+  if (DATA.test(target)) return !holdsCode(mount, facts);
+  return filesIn(mount, facts).length === 0 && !FILE.test(source.text) && !OF_THE_SYSTEM.test(source.text);
 }
 
 export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts): readonly Doubt[] =>

@@ -10,7 +10,7 @@ export const isSecretValue = (name: string, { text, isPrivate }: ComposeValue): 
   isPrivate ||
   (variable(name, text).isSecret && !(name.endsWith('_FILE') && text.startsWith('/'))) ||
   /(?:password|pwd|secret|token)\W{0,4}[=:]|:[^/]*@tcp\(/i.test(text) ||
-  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|KEY|SALT|AUTH|DSN|COOKIE|COMMUNITY)$/i.test(name) && !isSetting(name, text));
+  (/(?:^|_)(?:PASS(?:PHRASE)?|PWD?|PIN|KEY|SALT|AUTH|DSN|COOKIE|COMMUNITY)$/i.test(name) && !isSetting(name, text));
 
 /** `null` for a value that a recipe cannot hold. */
 export const publicValue = (name: string, value: ComposeValue): string | null =>

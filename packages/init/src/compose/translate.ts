@@ -135,7 +135,7 @@ function proposeMember(facts: Facts, wishes: Wishes, member: ComposeMember, wiri
     // With a store on a server, it can have a release command.
     const again = hasServer && !own.proposal.postgres ? proposeAny(facts, { ...wishes, hasServer }) : null;
     const base = again?.ok && again.value.kind !== 'static' ? again.value : own.proposal;
-    const titles = stores.map((store) => SERVERS[store ?? 'redis'].title);
+    const titles: readonly string[] = stores.map((store) => SERVERS[store ?? 'redis'].title);
     const served = { ...base, doubts: base.doubts.filter(({ about }) => !titles.includes(about?.server ?? '')) };
     if (base.image) return withVariables(served, member, wiring, own);
     // The file's values replace some of the stack's, such as NODE_ENV.

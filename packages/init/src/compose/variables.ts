@@ -8,7 +8,6 @@ import { type AskedVariable, declaredFact, type Proposal, type Variable } from '
 import { isVariableName } from '../names.ts';
 import type { ComposeClient, OwnApp } from './clients.ts';
 import { leftOut } from './gaps.ts';
-import { SECRET_NAME } from './interpolate.ts';
 import { linksOf } from './links.ts';
 import type { ComposeMember } from './member.ts';
 import { mentionsOf } from './roles.ts';
@@ -83,6 +82,9 @@ export function withVariables(
       if (isAdmitted && !isKnown) set(name, value);
     }
   }
+  const places = [member.dockerfile?.image?.workingDirectory ?? '/', ...(member.run.volumes ?? [])].filter(
+    (one) => one !== '/',
+  );
   const isDeclared = (name: string): boolean =>
     [member.service, ...member.tasks].some((one) => one.environment.has(name));
   for (const [name, value] of [...member.environment].filter(([key]) => isDeclared(key) && !wired.has(key))) {
@@ -92,15 +94,16 @@ export function withVariables(
     const isBlank = unset === 'optional' && text === '';
     const ask = (why: string): void => {
       variables.delete(name);
-      asked.set(name, { name, why, isSecret: isSecret || SECRET_NAME.test(name) });
+      asked.set(name, { name, why, isSecret });
     };
     if (hasSlot(variables.get(name)) && !absent) continue;
     // Without a container, the stack has moved the paths, and sets the variables of its language.
-    if (!member.isContainer && !isPrivate && (!holdsInBuild(name) || IS_PATH.test(text))) {
+    const isMoved = IS_PATH.test(text) && (variables.has(name) || places.some((one) => text.includes(one)));
+    if (!member.isContainer && !isPrivate && (!holdsInBuild(name) || isMoved)) {
       if (!variables.has(name)) notes.push(['dropped', name]);
     } else if (absent) ask(`it leads to ${absent.name}, which Idunn does not run`);
     else if (isBlank && member.service.passed.includes(name)) notes.push(['open', name]);
-    else if (unset && (!isBlank || isSecret || SECRET_NAME.test(name))) ask(`${file} takes its value from outside`);
+    else if (unset && (!isBlank || isSecret)) ask(`${file} takes its value from outside`);
     else {
       set(name, text, isSecret && text !== '');
       if (isBlank) notes.push(['open', name]);
@@ -123,7 +126,8 @@ export function withVariables(
   for (const [kind, same] of Map.groupBy(notes, ([one]) => one)) {
     const [words, remedy] = NOTES[kind];
     const what = `${member.service.name} ${words} ${same.map(([, name]) => name).join(', ')}`;
-    if (kind === 'odd' || kind === 'unwired') doubts.push(leftOut(what, remedy, true));
+    if (kind === 'odd' || kind === 'unwired' || kind === 'dropped')
+      doubts.push(leftOut(what, remedy, kind !== 'dropped'));
     else doubts.push({ what, remedy, ...(kind === 'carried' && { isUnsafe: true }) });
   }
   const servers = clients

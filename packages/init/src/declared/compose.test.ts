@@ -46,7 +46,7 @@ test('a service that runs once is the release command, and what is not followed 
 const ready = (lines: string, more = {}) => ({
   ...NODE,
   Dockerfile: IMAGE,
-  'compose.yml': `services:\n  app:\n    image: acme/store\n    ${lines}\n`,
+  'compose.yml': `services:\n  app:\n    image: acme/shop\n    ${lines}\n`,
   ...more,
 });
 
@@ -85,6 +85,6 @@ test('of postdeploy only a migration is repeated', async () => {
 });
 
 test('an image gets no release command for a server that Idunn does not keep', async () => {
-  const files = ready('volumes: [a:/srv/data]\n  db: { image: mysql }\n  migrate: { image: acme/store, command: up }');
+  const files = ready('volumes: [a:/srv/data]\n  db: { image: mysql }\n  migrate: { image: acme/shop, command: up }');
   assert.equal((await proposed(files)).releaseCommand, undefined);
 });

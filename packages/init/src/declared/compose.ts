@@ -4,14 +4,14 @@ import { settled } from '../compose/interpolate.ts';
 import type { ComposeProject } from '../compose/load.ts';
 import { holdsData, mountGaps } from '../compose/mounts.ts';
 import { withPluginModel } from '../compose/plugin-model.ts';
-import { byRank, mayBeApp, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
+import { byRank, imageOf, mayBeApp, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
 import { publicValue, publicWords, wholeCommand } from '../compose/secrets.ts';
-import type { ComposeService } from '../compose/service.ts';
+import type { ComposePort, ComposeService } from '../compose/service.ts';
 import type { Facts } from '../facts.ts';
-import { idOf } from '../names.ts';
-import { hasManifest, MANIFEST } from './dockerfile.ts';
+import { nameOf } from '../guess/manifest.ts';
+import { idOf, nameOfImage } from '../names.ts';
+import { dockerfilesOf, hasManifest, MANIFEST } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
-import { DOCKERFILES } from './files.ts';
 import type { DeploymentFile } from './model.ts';
 
 /** The beginning of a command that waits for another service, which has no such name outside a container. */
@@ -33,17 +33,24 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   return { file, project, others, ...(app && describeService(file, project, [app, ...tasks], facts)) };
 }
 
-/** A ready image can be the repository's program only if a Dockerfile builds that, or if there is no other. */
+/** Beside a program in the repository, a ready image is that program only if it has its name or its exposed port. */
 function programIn({ services }: ComposeProject, facts: Facts): ComposeService | undefined {
   const ranked = byRank(services);
-  const mayBeReady =
-    facts.compose?.chosen[0] !== undefined ||
-    facts.tracked.some((path) => DOCKERFILES.test(path)) ||
-    !facts.tracked.some((path) => MANIFEST.test(posix.basename(path)));
+  const hasProgram = !facts.compose?.chosen[0] && facts.tracked.some((path) => MANIFEST.test(posix.basename(path)));
+  const names = [facts.repository, facts.remote ?? '', nameOf(facts)].map((one) => idOf(posix.basename(one, '.git')));
+  const isExposed = ({ target }: ComposePort): boolean =>
+    dockerfilesOf(facts, null).some(
+      ({ isOfApp, image }) => isOfApp && image?.ports.some(({ value }) => value === target),
+    );
+  const isOurs = (one: ComposeService): boolean =>
+    !hasProgram ||
+    one.build !== undefined ||
+    names.includes(idOf(nameOfImage(imageOf(one)))) ||
+    one.ports.some(isExposed);
   return (
     ranked.find(({ build, ports, command }) => build?.context === '.' && (ports.length > 0 || !command)) ??
     ranked.find(({ build }) => build !== undefined && hasManifest(facts, build.context)) ??
-    ranked.find((one) => mayBeReady && mayBeApp(one))
+    ranked.find((one) => mayBeApp(one) && isOurs(one))
   );
 }
 

@@ -86,10 +86,12 @@ const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
 const rank = (path: string): number =>
   path.split('/').length * 100 + path.length - Number(FOR_PRODUCTION.test(path)) * 1_000;
 
-const unusable = (file: string, why: string, isCompose = false): Doubt => ({
+const unusable = (file: string, why: string, isCompose = COMPOSE_FILES.test(file)): Doubt => ({
   what: `${file} is not used: ${why}`,
-  remedy: 'Correct it and run idunn init again, or add what it says to the recipe and the binding.',
-  ...((isCompose || COMPOSE_FILES.test(file)) && { isBlocking: true }),
+  remedy: isCompose
+    ? 'If Docker Compose can read it, idunn up runs it without init. Otherwise correct it, and run idunn init again.'
+    : 'Correct it and run idunn init again, or add what it says to the recipe and the binding.',
+  ...(isCompose && { isBlocking: true }),
 });
 
 const readProcfile: Reader = (file, text, facts) => {

@@ -233,16 +233,13 @@ test('data outside every volume gets no store, but a question and a trial', () =
   assert.equal(proposed({ ...django(sqliteAt("os.environ['DB_FILE']")), Dockerfile }).untried, undefined);
 });
 
-test('a key or a password with a default in the code is not set, and is called unsafe', () => {
+test('a key or a password with a default in the code is required, or left to a trial that can see it', () => {
   const code = { 'server.js': 'process.env.JWT_SECRET || "a"; process.env.ADMIN_PASSWORD || "admin"' };
-  for (const [files, names] of [
-    [{ ...IMAGE, ...code }, ['JWT_SECRET', 'ADMIN_PASSWORD']],
-    [django("SECRET_KEY = os.environ.get('KEY', 'a')"), ['KEY']],
-  ] as const) {
-    const { variables, asked, doubts, untried } = proposed(files);
-    const unsafe = doubts.flatMap(({ isUnsafe, about }) => (isUnsafe && about?.variable) || []);
-    assert.deepEqual([variables, asked, unsafe, untried !== undefined], [[], [], names, true]);
-  }
+  const node = proposed({ ...IMAGE, ...code });
+  assert.deepEqual([node.variables, node.asked?.map(({ name }) => name)], [[], ['JWT_SECRET', 'ADMIN_PASSWORD']]);
+  const tried = proposed({ ...django("SECRET_KEY = os.environ.get('SECRET_KEY', 'a')"), 'requirements.txt': 'django' });
+  assert.deepEqual([tried.variables, tried.asked], [[], []]);
+  assert.match(tried.untried ?? '', /SECRET_KEY/);
   assert.match(doubtsOf(django("SECRET_KEY = 'a'")), /turns DEBUG on.*holds a secret key/);
 });
 

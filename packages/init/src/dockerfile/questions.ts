@@ -55,7 +55,10 @@ function unkeptPlaces(
     // A server or a volume probably holds a database whose place is only a guess.
     ({ kind, guess }) => kind === 'files' || !(hasServer || (stores.length > 0 && guess !== undefined)),
   );
-  const values = new Map([...image.environment, ...proposal.variables.map((one) => [one.name, one] as const)]);
+  const values = new Map<string, { readonly value: unknown }>([
+    ...image.environment,
+    ...proposal.variables.map((one) => [one.name, one] as const),
+  ]);
   const inVariables = [...values].flatMap(([name, { value }]) =>
     typeof value === 'string' && (purposeOf(name) === 'state-root' || isSqliteFile(value))
       ? value.replace(SQLITE_URL, '')
@@ -84,5 +87,5 @@ function unrunMigration(
   if (argv === undefined || [...lines, ...scripts].some(migrates)) return [];
   const what = `does it need ${argv.join(' ')}? Its deployment files do not run that, so Idunn does not`;
   const remedy = `If so, add [release_command] with args = ${JSON.stringify(argv)}: docs/guides/migrations.md.`;
-  return [{ what, remedy }];
+  return [{ what, remedy, about: { isOfMigration: true } }];
 }
