@@ -123,6 +123,8 @@ export function withAskedVariables(
     ...signing.map((one) => ({ ...one, fallback: null, purpose: 'secret' as const })),
   ];
   for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
+    // Rails then has its key in its encrypted credentials.
+    if (name === 'SECRET_KEY_BASE' && !stated?.has(name) && stated?.has('RAILS_MASTER_KEY')) continue;
     if (proposal.image && (variables.has(name) || asked.has(name) || stated?.has(name))) continue;
     const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
     const { value: given, isSecret: isStored = false } = variables.get(name) ?? {};
@@ -180,6 +182,7 @@ export function withAskedVariables(
       ask(`its value in ${where} is public`);
     else if (
       given === undefined &&
+      stated === undefined &&
       !preset.has(name) &&
       (inFile?.isRequired === true || (inCode?.need === 'required' && value === ''))
     )

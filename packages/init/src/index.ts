@@ -3,7 +3,6 @@ export { uniqueUser, useradd } from './accounts.ts';
 export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';
 export { proposeAlone } from './compose/alone.ts';
 export { type ComposeRequest } from './compose/files.ts';
-export { isPlainValue } from './compose/interpolate.ts';
 export { proposeWithParts } from './compose/translate.ts';
 export { composeSources } from './declared/index.ts';
 export { newDeployKey } from './deploy-key.ts';
@@ -53,6 +52,7 @@ export {
   websiteChoices,
 } from './project/ports.ts';
 export {
+  isPlainValue,
   isStorable,
   type ProjectVariables,
   placeEnvFiles,

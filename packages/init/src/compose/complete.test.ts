@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deploymentOf } from '../declared/index.ts';
-import { factsOf, namesOf, STACK } from '../testing/declared.ts';
+import { factsOf, IMAGE, namesOf, STACK } from '../testing/declared.ts';
 import { BUILT, compose, translated } from '../testing/translated.ts';
 
 const VALUES = {
@@ -72,7 +72,7 @@ test('a service’s role follows from its ports, whatever its name holds', async
     for (const source of ['build: .', `image: acme/${name}`]) {
       const lines = [`web: { ${source}, command: a }`, `seed: { ${source}, command: b }`];
       const { app } = await translated({
-        ...BUILT,
+        Dockerfile: IMAGE,
         ...compose(...lines, `${name}: { ${source}, command: c, ports: [81] }`),
       });
       assert.deepEqual([app.args, app.processes.map(({ id }) => id)], [['c'], ['web', 'seed']], name);

@@ -71,21 +71,12 @@ const QUOTED = String.raw`"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'`;
 const ASSIGNMENT = new RegExp(String.raw`\s*(?:#.*|${NAME}(?:[=:][ \t]*(?:${QUOTED}|(?![ \t"'])(.*))|$)|$)`, 'my');
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };
 
-const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|PIN|AUTH|CRED|PRIVATE|CODE|SEED|HASH|SIGN/i;
-const SETTING = new RegExp(
-  '(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P?[UG]ID|ENV(?:IRONMENT)?|MODE|' +
-    'TIMEOUT|SIZE|USER(?:NAME)?|DB|DATABASE|NAME|HOST(?:NAME)?|DOMAIN|DRIVER|CONNECTION|SCHEMA|WORKERS)$',
-  'i',
-);
+const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT|SIZE)$/i;
 
-/**
- * A secret's value is hidden wherever it occurs in a log. So a switch, or one word under a name such as `DB_USER`, is
- * kept as text: `postgres` must stay readable.
- */
-export const isPlainValue = (name: string, value: string): boolean =>
-  value === '' ||
-  (!SECRET_NAME.test(name) &&
-    (/^(?:true|false|yes|no|on|off|\d{1,2})$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,40}$/.test(value))));
+/** What is no secret wherever it stands: a switch, or one word under a name such as `TZ`. */
+const isPlainSetting = (name: string, value: string): boolean =>
+  !/PASS|PWD|SECRET|TOKEN|KEY|SALT/i.test(name) &&
+  (/^(?:true|false|yes|no|on|off|[01])$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,32}$/.test(value)));
 
 /**
  * A `.env` or an `env_file`, as compose-go's dotenv reads it. A reference looks in `outer`, then in the lines above,
@@ -101,7 +92,7 @@ export function envFileOf(
   const put = (name: string, value: string): void => {
     const { text: plain, unset } = valueOf(value);
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
-    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainValue(name, value) ? value : hidden);
+    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainSetting(name, value) ? value : hidden);
   };
   if (isRaw) {
     for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);

@@ -6,6 +6,7 @@ import { isSetting } from '../declared/documents.ts';
 import { IN_IMAGE, proposeContainer } from '../dockerfile/container.ts';
 import { namedPort } from '../dockerfile/port.ts';
 import type { Facts } from '../facts.ts';
+import { isShellName } from '../guess/started.ts';
 import { declaredFact, NO_WISHES, type Proposal, suspicion, type Wishes } from '../model.ts';
 import { idOf, processIdOf } from '../names.ts';
 import { gap, leftOut } from './gaps.ts';
@@ -119,8 +120,9 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
     const words = [...publicWords(task.entrypoint), ...publicWords(task.command)];
     // Nothing can stand before an entrypoint that only the image knows.
     const usesEntrypoint = task.entrypoint === undefined;
+    const [first = ''] = words;
     const isProgram =
-      !usesEntrypoint || member.dockerfile?.image?.entrypoint === null || /^(?:(?:ba)?sh|\/|\.\/)/.test(words[0] ?? '');
+      !usesEntrypoint || member.dockerfile?.image?.entrypoint === null || isShellName(first) || first.includes('/');
     const given = isContainer && isProgram ? differing.filter(([name, value]) => isPlain(name, value, [service])) : [];
     const lost = differing.filter((one) => !given.includes(one)).map(([name]) => name);
     const what = `${task.name} gets the variables of ${service.name}, and not its own ${lost.join(', ')}`;

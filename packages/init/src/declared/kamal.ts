@@ -37,7 +37,9 @@ const schema = z.object({
   volumes: several(z.string()),
   proxy: z.object({ app_port: known, healthcheck: check }).nullish().catch(null),
   healthcheck: check,
-  builder: z.object({ dockerfile: known, context: known, target: known, args: table }).nullish(),
+  builder: z
+    .object({ dockerfile: known, context: known, target: known, args: table, secrets: several(z.string()) })
+    .nullish(),
   accessories: z.record(z.string(), accessory).nullish(),
 });
 
@@ -53,7 +55,7 @@ export function readKamal(file: string, text: string, facts: Facts): DeploymentF
   );
   const destinations = facts.tracked.filter((path) => /^config\/deploy\.[\w-]+\.yml$/.test(path));
   const port = proxy?.app_port ?? healthcheck?.port;
-  const args = environmentOf({ clear: builder?.args ?? new Map(), secret: [] });
+  const args = environmentOf({ clear: builder?.args ?? new Map(), secret: builder?.secrets ?? [] });
   const serviceFor = (name: string, expose?: string) => {
     const { env: own, ...rest } = servers[name] ?? role.parse({});
     const both = { clear: new Map([...env.clear, ...own.clear]), secret: [...env.secret, ...own.secret] };

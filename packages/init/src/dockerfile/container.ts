@@ -10,6 +10,7 @@ import type { Facts } from '../facts.ts';
 import { plainWords } from '../guess/split-command.ts';
 import { declaredFact, type Proposal, suspicion, type Wishes } from '../model.ts';
 import { isWithin } from '../paths.ts';
+import { POSTGRES_STORE } from '../postgres/logins.ts';
 import { volumeStores } from '../write/image.ts';
 import { healthOf, portOf } from './port.ts';
 import { needOfRoot } from './root.ts';
@@ -111,9 +112,14 @@ function volumesOf(
   const kept = outermost.filter((path) => !TEMPORARY.test(path));
   // The stores of the repository's own program are named after the last part of their paths.
   const isOwn = image !== null && run?.service?.name === deploymentOf(facts).server?.service?.name;
-  const stores = volumeStores(isOwn ? kept.map((path) => `/${posix.basename(path)}`) : kept);
+  const names = isOwn ? kept.map((path) => `/${posix.basename(path)}`) : kept;
+  const stores = volumeStores(names, isOwn ? [] : [POSTGRES_STORE]).map((store, at) => ({
+    ...store,
+    id: store.id === POSTGRES_STORE ? `${store.id}-files` : store.id,
+    mount: kept[at] ?? store.mount,
+  }));
   return {
-    stores: stores.map((store, at) => ({ ...store, mount: kept[at] ?? store.mount })),
+    stores,
     scratch: outermost.filter((path) => !kept.includes(path) && path !== '/tmp'),
     guesses: kept.map((path) =>
       declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),

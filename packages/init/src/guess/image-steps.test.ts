@@ -188,3 +188,12 @@ test('Ruby gets the packages of its assets, and what it leaves out is named', ()
   assert.equal(stepsOf(files, Dockerfile)[0], '.: yarn install');
   assert.match(doubtsOf(of(files, Dockerfile)), /carried over: touch a$/m);
 });
+
+test('a command of the build finds the programs that pip installed', () => {
+  const Dockerfile = 'FROM python\nCOPY . .\nRUN pip install -r requirements.txt\nRUN flask texts compile';
+  const { steps } = proposedFor({ Dockerfile, 'requirements.txt': 'flask', 'app.py': 'app = Flask(__name__)' });
+  assert.equal(
+    steps.at(-1)?.argv[2],
+    'export PATH="$PWD/packages/bin:$PATH"; python3 packages/bin/flask texts compile',
+  );
+});

@@ -126,7 +126,7 @@ function run(state: Translation, one: ClassifiedCommand): void {
   const hasTools = state.steps.some(({ id }) => id.startsWith('tools-'));
   const tools = hasTools ? [posix.relative(`/${one.cwd}`, `/${state.app}/${TOOLS}/bin`)] : [];
   // pip installs its programs for every directory, and npm only for its package's.
-  const found = cwd === '.' || language === 'python' ? programs : [];
+  const found = cwd === '.' || one.purpose === 'python' ? programs : [];
   const fromHere = found.map((path) => posix.relative(`/${one.cwd ?? ''}`, `/${state.app}/${path}`));
   add(state, 'run', argvOf(one, fromHere, tools), cwd);
 }

@@ -109,7 +109,7 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
     (name === 'MySQL' || name === 'Redis' ? `\nOr let Idunn run it: idunn add ${name.toLowerCase()}.` : ''),
   about: { server: name },
 });
-const MANAGE = '\nOr let Idunn manage the database: read its URL from DATABASE_URL, and run idunn init --postgres.';
+const MANAGE = '\nOr let Idunn manage it, with its URL in DATABASE_URL: idunn add postgres, or idunn init --postgres.';
 
 /** A release command would migrate that server, of which a rehearsal has no copy. */
 export const isDatabaseDoubt = ({ about }: Doubt): boolean => about?.server !== undefined && about.server !== 'Redis';

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ProjectSurvey } from '@idunn/schemas';
-import { isPlainValue } from '../compose/interpolate.ts';
 import { nameOfFolder, pathsOf, projectChoices } from './files.ts';
 import { hasOnlyHelpers, onLoopback, openedDatabase, websiteChoices } from './ports.ts';
-import { placeEnvFiles, readEnvFile, secretOfFile } from './values.ts';
+import { isPlainValue, placeEnvFiles, readEnvFile, secretOfFile } from './values.ts';
 
 const choicesOf = (paths: string, prefix = '') => {
   const { choices, hasDefault } = projectChoices(paths.split(' '), prefix);

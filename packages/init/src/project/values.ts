@@ -18,6 +18,22 @@ const VALUE_CHARACTERS = 32_768;
 export const isStorable = (name: string, value: string): boolean =>
   isVariableName(name) && !name.startsWith('COMPOSE_') && value.length <= VALUE_CHARACTERS && !value.includes('\0');
 
+const SECRET = /PASS|PWD|SECRET|TOKEN|KEY|SALT|PIN|AUTH|CRED|PRIVATE|CODE|SEED|HASH|SIGN/i;
+const SETTING = new RegExp(
+  '(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P?[UG]ID|ENV(?:IRONMENT)?|MODE|' +
+    'TIMEOUT|SIZE|USER(?:NAME)?|DB|DATABASE|NAME|HOST(?:NAME)?|DOMAIN|DRIVER|CONNECTION|SCHEMA|WORKERS)$',
+  'i',
+);
+
+/**
+ * A secret's value is hidden wherever it occurs in a log. So a switch, or one word under a name such as `DB_USER`, is
+ * kept as text: `postgres` must stay readable.
+ */
+export const isPlainValue = (name: string, value: string): boolean =>
+  value === '' ||
+  (!SECRET.test(name) &&
+    (/^(?:true|false|yes|no|on|off|\d{1,2})$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,40}$/.test(value))));
+
 /** A reference, or a name without a value as in `environment: [NAME]`. */
 const TAKEN_FROM_OUTSIDE = /\$\{?(\w+)|[\s[,"'](\w+)["']?:?[ \t]*(?=$|[#,\]])/gm;
 
