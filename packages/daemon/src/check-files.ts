@@ -9,6 +9,7 @@ import {
   checkDraft,
   type DirectoryOwner,
   type DraftAnswer,
+  dockerConfigOf,
   type Fleet,
   faultJson,
   faultsOf,

@@ -13,7 +13,7 @@ import { isWithin } from '../paths.ts';
 import { POSTGRES_STORE } from '../postgres/logins.ts';
 import { volumeStores } from '../write/image.ts';
 import { healthOf, portOf } from './port.ts';
-import { needOfRoot } from './root.ts';
+import { needOfRoot, rootFindings } from './root.ts';
 
 export const IN_IMAGE = { artifact: '', path: null, interpreter: null };
 
@@ -40,7 +40,8 @@ export function proposeContainer(
   const [entrypoint = [], words] = run?.entrypoint?.length === 0 ? [command, []] : [run?.entrypoint, command];
   const own = { value: [...entrypoint, ...words].join(' '), where: given.length > 0 ? 'your command' : `${run?.file}` };
   const start = own.value === '' ? image?.command : own;
-  const ofRoot = image && !isComposed(run) ? needOfRoot(facts, image, start?.value ?? '') : null;
+  const ofRoot = image && needOfRoot(facts, image, start?.value ?? '');
+  const root = rootFindings(facts, ofRoot, target);
   const chosen = run?.build?.dockerfile === path ? `${run.file} names it` : 'Git tracks it';
   const built = [
     declaredFact(
@@ -50,7 +51,7 @@ export function proposeContainer(
     start
       ? declaredFact(`it is started by ${start.value}`, start.where)
       : suspicion(`${target} is started by the command of its base image`, `no CMD in ${path}`),
-    ...(ofRoot === null ? [] : [declaredFact('it starts as root, of its container only', `its start runs ${ofRoot}`)]),
+    ...root.guesses,
   ];
   return {
     kind: 'dockerfile',
@@ -82,7 +83,7 @@ export function proposeContainer(
     open: [],
     singleProcess: false,
     guesses: image === null ? kept : [...built, ...port.guesses, ...health.guesses, ...kept],
-    doubts: image === null ? [] : [...port.doubts, ...health.doubts],
+    doubts: image === null ? [] : [...root.doubts, ...port.doubts, ...health.doubts],
   };
 }
 
