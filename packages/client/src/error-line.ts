@@ -25,6 +25,9 @@ export const withoutOutput = (reason: string): string =>
 
 /** The line of the program's output that most likely says what went wrong. */
 export function errorLineOf(failure: Failure): string | undefined {
+  // The machine that ran a build has searched its whole output.
+  const { errorLine } = Object(failure.detail) as { errorLine?: unknown };
+  if (typeof errorLine === 'string') return errorLine;
   const lines = outputIn(failure);
   const telling = lines.filter((line) => !NOISE.test(line));
   return telling.findLast((line) => ERROR.test(line)) ?? telling.at(-1) ?? lines.findLast((line) => ERROR.test(line));

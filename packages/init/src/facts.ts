@@ -62,6 +62,8 @@ export interface Facts {
   readonly untracked: readonly string[];
   /** Tracked files that differ from the commit. */
   readonly changed?: readonly string[];
+  /** The rule by which Git ignores the recipe, as `FILE:LINE:PATTERN`. */
+  readonly recipeIgnoredBy?: string;
   /** The tracked files that were read: manifests and sources, within named limits. */
   readonly texts: readonly SourceText[];
   /** Manifests and deployment files that exceed those limits, or are missing in the work tree. */

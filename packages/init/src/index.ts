@@ -1,5 +1,6 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
 export { uniqueUser, useradd } from './accounts.ts';
+export { holdsSecret } from './asked.ts';
 export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';
 export { proposeAlone } from './compose/alone.ts';
 export { type ComposeRequest } from './compose/files.ts';

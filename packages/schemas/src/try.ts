@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { planRequest } from './command.ts';
-import { problem } from './common.ts';
+import { problem, refusal } from './common.ts';
 
 const word = z
   .string()
@@ -78,6 +78,8 @@ export const trialObservation = z.object({
   commit: z.string(),
   /** In the order in which they began. After a failed build there is no other. */
   runs: z.array(run),
+  /** After a failed build: the refusal with which its deployment would end. */
+  buildFailure: z.exactOptional(refusal),
   /** Required variables and secrets that had no value. */
   placeholders: z.array(z.string()),
   givenPort: z.int().nullable(),

@@ -122,10 +122,11 @@ export function projectAt(fleet: Fleet, name: string, repository: string): Proje
   return project;
 }
 
-/** Runs `idunn` at a terminal, and agrees to each question. */
+/** Runs `idunn` at a terminal, and agrees to each question. `value` is typed for each variable. */
 export async function atTerminal(
-  { fleet, repository }: Project,
+  { fleet, repository }: Pick<Project, 'fleet' | 'repository'>,
   words: readonly string[],
+  value = '',
 ): Promise<{ code: number | null; output: string }> {
   const line = [process.execPath, fleet.command, ...words].map((word) => `'${word}'`).join(' ');
   const { PATH, HOME } = process.env;
@@ -133,9 +134,10 @@ export async function atTerminal(
   const terminal = spawn('script', ['--quiet', '--return', '--command', line, '/dev/null'], { cwd: repository, env });
   let output = '';
   terminal.stdout.setEncoding('utf8').on('data', (text: string) => {
-    const asked = output.split('[Y/n]').length;
+    for (const [prompt, answer] of Object.entries({ '[Y/n]': 'y', 'Value of ': value })) {
+      if ((output + text).split(prompt).length > output.split(prompt).length) terminal.stdin.write(`${answer}\n`);
+    }
     output += text;
-    if (output.split('[Y/n]').length > asked) terminal.stdin.write('y\n');
   });
   const [code] = (await once(terminal, 'close')) as [number | null];
   return { code, output: stripVTControlCharacters(output) };

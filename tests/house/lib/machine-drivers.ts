@@ -17,6 +17,7 @@ const PURE: ReadonlySet<string> = new Set([
   'hasOwnName',
   'hasSoundDatabases',
   'otherDatabases',
+  'isBuildOutput',
   'isFailureLog',
   'isObstacle',
   'outermost',

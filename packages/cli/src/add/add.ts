@@ -97,9 +97,10 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     ...(startsEmpty ? [`The database is empty. idunn restore ${app} --from FILE loads a dump after the next up.`] : []),
     ...(moved ? [`It is empty. The old files are in ${moved.from}, until you delete them.`] : []),
   ];
+  const force = here?.facts.recipeIgnoredBy === undefined ? '' : '-f ';
   const next = [
     ...(moved?.owners ?? []).map((owner) => `${idunn} restore ${owner} --latest`),
-    ...(isEdited ? [`git add ${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
+    ...(isEdited ? [`git add ${force}${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
     ...(isEdited || moved || changed.includes(app)
       ? [`${idunn} up ${app}${pushes}${startsEmpty ? ' --new-state' : ''}`]
       : []),

@@ -17,7 +17,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { askUntilAnswered, reject, run } from '../follow/submit.ts';
+import { askUntilAnswered, reject, rejectTried, run } from '../follow/submit.ts';
 import { expectOf } from '../program/preconditions.ts';
 import { regionHomes } from '../region/homes.ts';
 import { batchesOf, type Waits, waitsOf } from '../region/order.ts';
@@ -38,6 +38,8 @@ export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly timeZone?: string;
   /** The parts of the apps that are deployed. */
   readonly parts?: readonly AppPart[];
+  /** Hears how the batch has ended, unless a trial came before it. */
+  readonly onUntriedEnd?: ((batch: BatchAnswer) => void) | undefined;
 }
 
 const PROFILE = 'profile:';
@@ -156,10 +158,14 @@ export async function runBatch(
   const untried = targets.find(({ target, triedCommit }) => target === guessed && triedCommit === undefined);
   if (!taken.ok && untried !== undefined) {
     const { confirmGuesses } = await import('../try/first-up.ts');
-    const tried = await confirmGuesses(context, untried, taken.refusal, options.from);
-    if (!tried.ok) return reject(context, untried.target, tried.refusal);
-    const again = targets.map((one) => (one === untried ? { ...one, triedCommit: tried.value } : one));
-    return runBatch(context, { kind, title, targets: again }, { ...options, operationId }, alone);
+    const tried = await confirmGuesses(context, untried, taken.refusal, options);
+    const goOn = (rest: BatchRequest['targets']): Promise<number> =>
+      runBatch(context, { kind, title, targets: rest }, { ...options, operationId, onUntriedEnd: undefined }, alone);
+    if (tried.ok) return goOn(targets.map((one) => (one === untried ? { ...one, ...tried.value } : one)));
+    const exit = rejectTried(context, untried.target, tried.refusal);
+    // One failed build does not stop the other services.
+    const others = exit === EXIT.aborted ? targets.filter((one) => one !== untried) : [];
+    return others.length === 0 ? exit : worstExit([exit, await goOn(others)]);
   }
   if (!taken.ok) {
     const isDenied = ['access-denied', 'operator-only'].includes(taken.refusal.code);
@@ -169,11 +175,12 @@ export async function runBatch(
   const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
   environment.err.write(await leftOut(context, newest));
   const { parts = [] } = options;
-  const tellMoved = ({ targets: ended }: BatchAnswer): void => {
+  const onEnd = (batch: BatchAnswer): void => {
+    options.onUntriedEnd?.(batch);
     const staying = parts.filter(staysAsItIs).map(({ target }) => target);
-    if (parts.length > 0 && !json) printLines(environment.out, [movedLine(ended, staying)]);
+    if (parts.length > 0 && !json) printLines(environment.out, [movedLine(batch.targets, staying)]);
   };
-  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options, tellMoved);
+  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options, onEnd);
   // The four fields that every line of `up --json` has.
   const line = { event: 'batch', at: taken.value.acceptedAt, target: null, transaction: null };
   if (json) printJson(environment, { ...line, ...taken.value });

@@ -1,4 +1,12 @@
-import { type Answer, answered, type CommandRequest, type OutcomeEvent, type RefusalAnswer } from '@idunn/client';
+import {
+  type Answer,
+  answered,
+  type BatchAnswer,
+  type BatchRequest,
+  type CommandRequest,
+  type OutcomeEvent,
+  type RefusalAnswer,
+} from '@idunn/client';
 import type { Digest } from '@idunn/kernel';
 import { readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
@@ -6,10 +14,11 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { reject, run } from '../follow/submit.ts';
+import { reject, rejectTried, run } from '../follow/submit.ts';
 import { enterProject, LACKS_ANSWERS } from '../project/enter.ts';
-import { cloneHere } from '../project/name-meaning.ts';
+import { cloneHere, type NameMeaning } from '../project/name-meaning.ts';
 import type { ProjectOptions } from '../project/options.ts';
+import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
 import type { ArtifactWord } from './artifact-option.ts';
 import { refToDeploy } from './ref.ts';
@@ -32,6 +41,12 @@ const hasImage = (options: UpOptions): options is UpOptions & { readonly image: 
 
 const hintHere = async (environment: Environment): Promise<string | null> =>
   (await cloneHere(environment)) ? null : (await import('../project/name.ts')).hintOutsideGit(environment.directory);
+
+async function wasNeverLive({ client }: Context, target: string): Promise<boolean> {
+  const status = await client.status(target);
+  const known = status.ok ? status.value.targets[0] : undefined;
+  return known !== undefined && !(known.admitted ?? known.static ?? known.down);
+}
 
 /** The first `up` of a Compose project may have to make the fleet. */
 async function openFleet(environment: Environment, options: UpOptions): Promise<Answer<Context>> {
@@ -56,10 +71,15 @@ export async function up(environment: Environment, target: string, options: UpOp
   if (stopped !== null) return reject(context, target, stopped);
   const given = await image?.giveValues(context, target, image.options);
   if (given?.ok === false) return reject(context, target, given.refusal);
-  const { artifact, operationId = environment.freshId('op') } = options;
+  const { artifact } = options;
   const entered = image === null ? await enterProject(context, target, options) : null;
   if (entered?.ok === false) return reject(context, target, entered.refusal);
   const { meaning = { kind: 'other' } as const, commit } = entered?.value ?? {};
+  const mayAsk = meaning.kind === 'other' && options.ref === undefined && dialogueOf(environment, options) !== null;
+  if (mayAsk && (await wasNeverLive(context, target))) {
+    const prepared = await (await import('../try/commit.ts')).prepareFirstUp(context, target, options);
+    if (!prepared.ok) return reject(context, target, prepared.refusal);
+  }
   const ref = commit === undefined ? await refToDeploy(context, target, options, meaning) : answered(commit);
   if (!ref.ok) return reject(context, target, ref.refusal);
   // Loaded on use, so that a plain `up` does not wait for the tar and zlib modules.
@@ -80,6 +100,30 @@ export async function up(environment: Environment, target: string, options: UpOp
     const planned = await context.client.updateTools(target, ref.value);
     if (!planned.ok) return reject(context, target, planned.refusal);
   }
+  const { exit, failure = '' } = await deploy(context, asked, meaning, options);
+  // An older script that reads --json expects neither a trial nor a second transaction.
+  const mayTry = OF_THE_PROGRAM.test(failure) && brought === null && (!context.json || options.yes);
+  if (!mayTry || !(await wasNeverLive(context, target))) return exit;
+  const corrected = await (await import('../try/first-up.ts')).correctFailure(context, asked, options);
+  if (!corrected.ok) return reject(context, target, corrected.refusal);
+  if (corrected.value === null) return exit;
+  return (await deploy(context, { ...asked, ...corrected.value }, meaning, options)).exit;
+}
+
+/** Deploys the service with the parts that it needs. `failure` is its refusal's code, unless a trial came first. */
+async function deploy(
+  context: Context,
+  asked: BatchRequest['targets'][number],
+  meaning: NameMeaning,
+  options: UpOptions,
+): Promise<{ readonly exit: number; readonly failure?: string | undefined }> {
+  const { environment } = context;
+  const { target } = asked;
+  const { operationId = environment.freshId('op') } = options;
+  let failure: string | undefined;
+  const onUntriedEnd = ({ targets }: BatchAnswer): void => {
+    failure = targets.find((one) => one.target === target)?.refusal?.code;
+  };
   const request: CommandRequest & { kind: 'up' } = {
     kind: 'up',
     operationId,
@@ -94,29 +138,28 @@ export async function up(environment: Environment, target: string, options: UpOp
   const parts = await readParts(context, [target]);
   if (!isAlone && !parts.every(staysAsItIs)) {
     const { upWithParts } = await import('../batches/batch.ts');
-    return upWithParts(context, asked, { ...options, operationId, parts });
+    const exit = await upWithParts(context, asked, { ...options, operationId, parts, onUntriedEnd });
+    return { exit, failure };
   }
   if (parts.length > 0 && !context.json) {
     const how = parts.every(staysAsItIs) ? 'Left running' : 'With these options, not deployed';
     environment.out.write(context.style.dim(`${how}: ${parts.map((part) => part.target).join(', ')}.`) + '\n');
   }
-  const withProviders = async (alone: RefusalAnswer): Promise<number> => {
-    const { runBatch } = await import('../batches/batch.ts');
-    return runBatch(
-      context,
-      { kind: 'up', title: `up ${target}`, targets: [asked] },
-      { ...options, operationId },
-      alone,
-    );
+  const withProviders = (app: typeof asked) => {
+    const inBatch = async (alone: RefusalAnswer): Promise<number> => {
+      const { runBatch } = await import('../batches/batch.ts');
+      const batch = { ...options, operationId, ...(app.triedCommit === undefined && { onUntriedEnd }) };
+      return runBatch(context, { kind: 'up', title: `up ${target}`, targets: [app] }, batch, alone);
+    };
+    return isAlone ? {} : { 'providers-needed': inBatch };
   };
-  const others = isAlone ? {} : { 'providers-needed': withProviders };
+  const others = withProviders(asked);
   const ended: OutcomeEvent[] = [];
   const watched: FollowOptions = {
-    ...(image && { reason: image.options.image }),
+    ...(hasImage(options) && { reason: options.image }),
     ...options,
     onOutcome: (event) => void ended.push(event),
   };
-  const first = () => import('../try/first-up.ts');
   /** Asks for what a project's commit lacks, and tries once more. `null`: no answer would help. */
   const withAnswers = async (): Promise<number | null> => {
     const more = await (await import('../project/later.ts')).askForMore(context, asked, meaning, options);
@@ -130,17 +173,15 @@ export async function up(environment: Environment, target: string, options: UpOp
       return reject(context, target, hint === null ? why : { ...why, remedy: hint });
     },
     async 'guess-unconfirmed'(why) {
-      const tried = await (await first()).confirmGuesses(context, asked, why, options.from);
-      if (!tried.ok) return reject(context, target, tried.refusal);
-      return run(context, { ...request, triedCommit: tried.value }, options, others);
+      const tried = await (await import('../try/first-up.ts')).confirmGuesses(context, asked, why, options);
+      if (!tried.ok) return rejectTried(context, target, tried.refusal);
+      return run(context, { ...request, ...tried.value }, options, withProviders({ ...asked, ...tried.value }));
     },
   });
   const last = ended.at(-1);
   // The caller of --json or --operation-id expects one transaction.
   const mayRepeat = !context.json && options.operationId === undefined;
-  if (mayRepeat && LACKS_ANSWERS.has(last?.refusal?.code)) return (await withAnswers()) ?? exit;
+  if (mayRepeat && LACKS_ANSWERS.has(last?.refusal?.code)) return { exit: (await withAnswers()) ?? exit };
   if (last !== undefined) await suggestSharing(context, last);
-  if (OF_THE_PROGRAM.test(last?.refusal?.code ?? '') && brought === null && !context.json)
-    await (await first()).explainFailure(context, asked);
-  return exit;
+  return { exit, failure: failure ?? last?.refusal?.code };
 }

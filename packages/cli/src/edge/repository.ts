@@ -3,7 +3,7 @@ import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type ComposeRequest, type Facts, readMachine, readSources } from '@idunn/init';
+import { type ComposeRequest, type Facts, RECIPE, readMachine, readSources } from '@idunn/init';
 import { controlGroups } from '../doctor/programs.ts';
 
 const run = promisify(execFile);
@@ -64,7 +64,10 @@ export async function readRepository(
   const remote = await line('remote', 'get-url', 'origin');
   const prefix = ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
   const everything = () => listed('--full-name', '--', ':/');
+  // With --verbose, Git also reports a rule that takes the file back in.
+  const rule = (await line('check-ignore', RECIPE)) && (await line('check-ignore', '--verbose', RECIPE));
   return answered({
+    ...(rule && { recipeIgnoredBy: rule.slice(0, rule.lastIndexOf('\t')) }),
     repository,
     prefix,
     commit,

@@ -22,3 +22,15 @@ test('output that shows a cause outside the source is explained', () => {
   assert.equal(causeOf('candidate-exited', 'TypeError: a is not a function'), '');
   assert.equal(causeOf('step-failed', "Permission denied: 'logs'"), '');
 });
+
+test('a build that failed on the version of its language names the line for [tools]', () => {
+  const pip = 'ERROR: Ignored: 6.0 Requires-Python >=3.12; 7.0 Requires-Python >=3.14\nNo matching distribution found';
+  for (const [output, line] of [
+    [`${pip} for Django==6.0`, 'python = "3.12"'],
+    ['npm error notsup Required: {"node":">=22.1"}', 'node = "22"'],
+    ['go: go.mod requires go >= 1.25.1 (running go 1.22)', 'go = "1.25"'],
+    ['error: release version 21 not supported', 'java = "21"'],
+  ] as const)
+    assert.ok(causeOf('step-failed', output).includes(line), output);
+  assert.equal(causeOf('step-failed', `${pip} for Django==0.0`), '');
+});

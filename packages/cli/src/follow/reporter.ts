@@ -11,6 +11,7 @@ import { renderCurrent, renderPhase, renderWait } from './phases.ts';
 import { fold, noProgress, overPhases, type Reported, type Reporter, type TransactionProgress } from './progress.ts';
 import { noteLines } from './stage-outcome.ts';
 import { stageReporter } from './stage-reporter.ts';
+import { type StepLines, stepLines } from './step-lines.ts';
 
 export type { Reporter };
 
@@ -103,6 +104,8 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
     if (wait === null || isWindowWait(wait)) return;
     cancelWait = environment.after(WORTH_SAYING_MS, () => say(renderWait({ wait, lost: null }, style)));
   };
+  const sayStep: StepLines['add'] = ({ step, text }) => say([`      ${step}: ${printable(text)}`]);
+  const steps = stepLines(environment, sayStep);
   say([header(start, style)]);
   return {
     get progress() {
@@ -117,14 +120,14 @@ function plainReporter(environment: Environment, start: TransactionProgress): Re
         say([`      ${stageText(followed.rollout)}`, ...stageLines(followed.rollout).map((line) => `        ${line}`)]);
       }
       if (progress.lost !== null && before.lost === null) say(renderWait({ wait: null, lost: progress.lost }, style));
-      // Print only the first message of each step. Its full output is kept, and is shown on failure.
-      if (progress.step !== null && (progress.step.step !== before.step?.step || isOfRollout(followed))) {
-        say([`      ${progress.step.step}: ${printable(progress.step.text)}`]);
-      }
+      if (progress.step === null || progress.outcome !== null) steps.stop();
+      else if (isOfRollout(followed)) sayStep(progress.step);
+      else if (progress.step !== before.step) steps.add(progress.step);
       if (progress.outcome !== null && before.outcome === null)
         say(renderOutcome(progress.outcome, style, progress.request, mayHaveRun(progress.phases)));
     },
     end() {
+      steps.stop();
       cancelWait();
     },
   };

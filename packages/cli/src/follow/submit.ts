@@ -73,6 +73,15 @@ export function reject({ environment, json }: Context, target: string | null, wh
   return exitOfRefusal(refusal);
 }
 
+/** Ends an `up` that its trial has stopped. For scripts, a failed build ends as it does in a deployment. */
+export function rejectTried(context: Context, target: string, refusal: RefusalAnswer): number {
+  if (refusal.code !== 'step-failed') return reject(context, target, refusal);
+  const { environment, json } = context;
+  if (json) printJson(environment, { ...rejection(target, refusal, environment.nowMs()), outcome: 'aborted' });
+  else refuse(environment, json, refusal);
+  return EXIT.aborted;
+}
+
 /**
  * A daemon that dies before it replies may have recorded the command. This retries with the same operation id, so the
  * next daemon resumes or begins the command and never runs it twice (I6, I12).

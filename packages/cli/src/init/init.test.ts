@@ -249,3 +249,10 @@ test('init writes a valid PostgreSQL store, and a second run gives none to a ser
   const again = await report();
   assert.deepEqual([again.postgres, again.unchanged?.length], [undefined, 2]);
 });
+
+test('init says so if Git ignores the recipe, but not if a later rule takes it back in', async (t) => {
+  const ignored = await yard(t, { ...NODE, '.gitignore': 'dist\n*.toml\n' });
+  assert.match((await ignored.init()).out, /Git ignores the recipe \(\.gitignore:2:\*\.toml\)[^]*^ {2}git add -f /m);
+  const excepted = await yard(t, { ...NODE, '.gitignore': '*.toml\n!recipe.toml\n' });
+  assert.doesNotMatch((await excepted.init()).out, /Git ignores|add -f/);
+});

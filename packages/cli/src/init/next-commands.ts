@@ -10,7 +10,7 @@ import { valueCommands } from './value-commands.ts';
 /** What to run next, as argv lines that can be pasted. */
 export async function nextCommands(
   environment: Environment,
-  { directory, fleet }: ProposalPlace,
+  { directory, fleet, facts }: ProposalPlace,
   changed: InitReport['files'],
   drafts: readonly [PartDraft, ...PartDraft[]],
   lacksSecrets: boolean,
@@ -22,6 +22,7 @@ export async function nextCommands(
   const needsServer = 'postgres' in proposal && !wiring?.servers?.some(({ kind }) => kind === 'postgres');
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
   const named = shellLine(inTree.map((path) => path.slice(directory.length + 1)));
+  const force = facts.recipeIgnoredBy === undefined ? '' : '-f ';
   const isHere = directory === environment.directory;
   const at = isHere ? '' : ` -C ${shellLine([directory])}`;
   // In a repository that remembers its server, the commands push by themselves.
@@ -36,7 +37,7 @@ export async function nextCommands(
   const next = [
     // `add` may change the recipe.
     ...(adds.length === 0 ? [] : [...daemon, ...adds]),
-    ...(named === '' ? [] : [`git${at} add ${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
+    ...(named === '' ? [] : [`git${at} add ${force}${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(adds.length === 0 ? daemon : []),
     ...(lacksSecrets ? [`idunn ${shellLine(environment.argv)}`] : []),
     ...drafts.flatMap((one) => valueCommands(idunn, one.proposal.target, askedOf(one).filter(isOpen))),

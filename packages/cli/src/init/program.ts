@@ -67,6 +67,7 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
     .description('build and start the app on throwaway data, and print one patch for what it needs')
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
     .option('--apply', 'write the patch, with its grants in the binding, without asking')
+    .addOption(new Option('--for-up').hideHelp())
     .action(async (_options, command: Command) => {
       const { tryApp } = await import('../try/try.ts');
       finish(await tryApp(environment, command.optsWithGlobals()));

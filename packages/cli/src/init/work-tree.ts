@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
-import { RECIPE } from '@idunn/init';
+import { RECIPE, type TrialResult } from '@idunn/init';
 import { exists, type InstallEnvironment, replaceFile, sudoCaller, writeOnce } from '@idunn/install/system';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { type RepositoryFacts, readRepository } from '../edge/repository.ts';
@@ -18,6 +18,8 @@ export interface WorkTreeContent {
   readonly recipe: string | null;
   /** The recipes of the app's further builds, which lie beside its own, by name. */
   readonly recipes?: Readonly<Record<string, string | null>>;
+  /** What a laptop's `up` has found, for the server to patch the binding. */
+  readonly trial?: TrialResult;
 }
 
 export interface WorkTree extends WorkTreeContent {

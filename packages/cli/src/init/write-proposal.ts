@@ -1,7 +1,15 @@
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type AnyProposal, type Doubt, filesOf, serversToAdd, withoutAsked, withoutMigrations } from '@idunn/init';
+import {
+  type AnyProposal,
+  type Doubt,
+  filesOf,
+  RECIPE,
+  serversToAdd,
+  withoutAsked,
+  withoutMigrations,
+} from '@idunn/init';
 import { hasLocalServer } from '@idunn/install/postgres';
 import { exists, makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
 import { checkFiles } from '../edge/check-files.ts';
@@ -86,6 +94,7 @@ export async function writeProposal(
       ...drafts.flatMap((one) => one.doubts),
       ...proposal.doubts.map(({ about: _about, ...shown }) => shown),
       ...lacking,
+      ...(app.recipe === null || facts.recipeIgnoredBy === undefined ? [] : [ignoredDoubt(facts.recipeIgnoredBy)]),
       ...ofUser.doubts,
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ].toSorted((one: Doubt, other: Doubt) => Number(other.isBlocking ?? false) - Number(one.isBlocking ?? false)),
@@ -100,6 +109,12 @@ export async function writeProposal(
   };
   return answered(withoutPrivate(report, drafts));
 }
+
+const ignoredDoubt = (rule: string): Doubt => ({
+  what: `Git ignores the recipe (${rule}), and Idunn deploys only commits`,
+  remedy: `Add it once with git add -f ${RECIPE}, or change that rule.`,
+  isBlocking: true,
+});
 
 /** `null` if it has no recipe of its own, or links to a binding that is not written. */
 async function checkDraft(draft: PartDraft, { facts, fleet }: ProposalPlace, isWritten: boolean) {

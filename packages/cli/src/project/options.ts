@@ -50,7 +50,10 @@ export const projectOptions = (): readonly Option[] => [
     new Option('--compose <file>', 'run this compose file or Dockerfile; repeat it for overrides').argParser(collect),
     new Option('--website <container:port>', 'what visitors reach, or none').argParser(website),
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
-    new Option('--yes', 'ask nothing: take the defaults, and the file’s ports on 127.0.0.1'),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
+  new Option('--yes', 'ask nothing: commit a first recipe and its patch, or take a compose file’s defaults').conflicts([
+    'image',
+    'at',
+  ]),
   new Option(NAMED_AFTER_FOLDER).hideHelp(),
 ];

@@ -9,25 +9,35 @@ import { SshTunnel } from './tunnel.ts';
 
 const displayOf = ({ terminal, columns, rows }: TextOutput): Omit<TextOutput, 'write'> => ({ terminal, columns, rows });
 
+interface ServerCommand {
+  readonly workTree?: WorkTree;
+  readonly onceReached?: () => Promise<void>;
+}
+
 /** Runs `environment.argv` on the server, with this terminal's output and questions. Answers the exit code. */
-export async function runOnServer(
+export function runOnServer(
   environment: Environment,
   destination: SshDestination,
-  { workTree, onceReached }: { readonly workTree?: WorkTree; readonly onceReached?: () => Promise<void> } = {},
+  command: ServerCommand = {},
 ): Promise<Answer<number>> {
   const server = new SshTunnel(environment, destination);
-  try {
-    const opened = await server.open('POST', COMMAND_PATH);
-    if (!opened.ok) return opened;
-    await onceReached?.();
-    const isDefault = isRemembered(await rememberedServer(environment.directory), destination);
-    const idunn = isDefault && !environment.variable('IDUNN_FLEET') ? 'idunn' : server.idunn;
-    const code = await converse(environment, opened.value, idunn, workTree);
-    const reason = `the connection to ${server.name} broke before the command had ended`;
-    return code === null ? declined('host-lost', reason, 'It may have finished there. Run it again.') : answered(code);
-  } finally {
-    server.close();
-  }
+  return runThrough(environment, server, command).finally(() => server.close());
+}
+
+/** As `runOnServer`, over a connection that stays open. */
+export async function runThrough(
+  environment: Environment,
+  server: SshTunnel,
+  { workTree, onceReached }: ServerCommand,
+): Promise<Answer<number>> {
+  const opened = await server.open('POST', COMMAND_PATH);
+  if (!opened.ok) return opened;
+  await onceReached?.();
+  const isDefault = isRemembered(await rememberedServer(environment.directory), server.destination);
+  const idunn = isDefault && !environment.variable('IDUNN_FLEET') ? 'idunn' : server.idunn;
+  const code = await converse(environment, opened.value, idunn, workTree);
+  const reason = `the connection to ${server.name} broke before the command had ended`;
+  return code === null ? declined('host-lost', reason, 'It may have finished there. Run it again.') : answered(code);
 }
 
 async function converse(

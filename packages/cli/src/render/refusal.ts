@@ -14,10 +14,12 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
   const faults = faultsOf(refusal.detail);
   const reason = style.isBrief ? withoutLaunchIds(refusal.reason) : refusal.reason;
   const cause = likelyCause(refusal);
+  const { errorLine } = Object(refusal.detail) as { errorLine?: string };
   return [
     `${style.bad(refusal.code)}: ${reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(style.isBrief ? briefDetail(refusal) : refusal.detail, '  ', style)),
+    ...(errorLine === undefined ? [] : [`  ${style.bold('the error:')} ${printable(errorLine)}`]),
     ...(cause === null ? [] : [`  ${style.bold('likely cause:')} ${cause.split('\n').map(printable).join('\n  ')}`]),
     `${style.bold('what to do:')} ${remedyFor(service, refusal.remedy)}`,
   ];
@@ -65,6 +67,7 @@ function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   if (typeof detail !== 'object') return [`${indent}${printable(String(detail))}`];
   if (Array.isArray(detail)) return renderList(detail, indent, style);
   return Object.entries(detail).flatMap(([key, value]) => {
+    if (key === 'errorLine') return [];
     const name = style.dim(`${wordsOf(key)}:`);
     if (value === null) return [`${indent}${name} none`];
     if (typeof value !== 'object') return multiline(`${indent}${name} `, `${indent}  `, String(value));

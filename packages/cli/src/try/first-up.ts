@@ -1,14 +1,19 @@
-// A service's first deployment confirms what `init` only guessed, and explains a failure by a trial.
+// A service's first deployment confirms what `init` only guessed, and corrects what a trial finds wrong.
 
 import { isAbsolute, join, relative } from 'node:path';
 import { type Answer, answered, declined, type RefusalAnswer } from '@idunn/client';
 import { RECIPE, type TrialResult } from '@idunn/init';
 import { GUESS_MARK } from '@idunn/kernel';
 import type { Context } from '../context.ts';
+import { recipeGit } from '../edge/recipe-git.ts';
 import { targetIn } from '../init/again.ts';
 import { openWorkTree } from '../init/work-tree.ts';
+import type { ProjectOptions } from '../project/options.ts';
+import { short } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
 import { styleOf } from '../render/style.ts';
+import { isByInit } from './commit.ts';
+import { APPLY_BY_HAND, offerPatch, type TriedRef } from './correct.ts';
 import { observe, type TrialSubject } from './observe.ts';
 import { faultsOf, renderTrial } from './render.ts';
 
@@ -19,60 +24,94 @@ const NO_TRIAL_HERE = /^(?:feature-not-yet-supported|operator-only|request-inval
 
 type FirstDeployment = Pick<TrialSubject, 'target' | 'ref'>;
 
-/** Answers the daemon's refusal of untried guesses with a trial. Returns the commit that may now be deployed. */
+/** Answers the daemon's refusal of untried guesses with a trial. Returns what may now be deployed. */
 export async function confirmGuesses(
   context: Context,
   asked: FirstDeployment,
   why: RefusalAnswer,
-  from?: string,
-): Promise<Answer<string>> {
+  options: ProjectOptions & { readonly cache?: boolean },
+): Promise<Answer<TriedRef>> {
   const { environment, client, json, server } = context;
   const { commit, origin, recipe } = why.detail as { commit: string; origin: string; recipe?: string };
   const isHere = server === undefined && isAbsolute(origin);
   const subjectIn = (directory?: string) => subjectOf(context, asked, directory, recipe);
-  const subject = (await subjectIn(from)) ?? (isHere ? await subjectIn(origin) : null);
+  const subject = (await subjectIn(options.from)) ?? (isHere ? await subjectIn(origin) : null);
   if (subject === null) return { ok: false, refusal: why };
-  if (!json && environment.err.terminal && subject.recipe.includes('[tools]'))
+  const git = await recipeGit(environment, subject.tree.directory);
+  // A trial of a corrected recipe must not confirm a commit that lacks the correction.
+  if ((await git.has(commit)) && !(await git.isCommitted(RECIPE, commit))) {
+    const reason = `${asked.target} would be deployed at ${short(commit)}, whose recipe is not the one in this clone`;
+    return declined(why.code, reason, 'Push or merge your recipe, or check out that commit. Then run idunn up again.');
+  }
+  if (!json && subject.recipe.includes('[tools]'))
     environment.err.write('Installing the language, unless this machine has it…\n');
   // A plan names every missing value at once, and needs no build.
   const planned = await client.anyPlan(asked.target, asked.ref);
   // A restricted key may deploy, but neither plan nor try.
   if (!planned.ok) return planned.refusal.code === 'access-denied' ? { ok: false, refusal: why } : planned;
   const tried = await observe(context, subject, { isBrief: true });
+  const asItIs = answered({ ref: asked.ref, triedCommit: commit });
   if (!tried.ok) {
     if (!NO_TRIAL_HERE.test(tried.refusal.code)) return tried;
     printLines(environment.err, [`warning: the guesses of idunn init were not tried: ${tried.refusal.reason}`]);
-    return answered(commit);
+    return asItIs;
   }
-  const { corrections, findings } = tried.value;
-  const wrong = [
-    ...corrections.filter(({ isNeeded }) => isNeeded),
-    ...faultsOf(tried.value).filter(({ id }) => UNNOTICED.test(id)),
-  ];
+  const { corrections, findings, buildFailure } = tried.value;
+  // The deployment would run the same build, except that `--no-cache` leaves out the caches that the trial has used.
+  if (buildFailure !== undefined) return options.cache === false ? asItIs : { ok: false, refusal: buildFailure };
   if (corrections.length > 0 || findings.some(({ kind }) => kind === 'fault' || kind === 'question'))
     tell(context, tried.value);
-  if (wrong.length === 0) return answered(commit);
+  const unsafe = unsafeIn(tried.value);
+  const offered =
+    corrections.length > 0 && unsafe.length === 0
+      ? await offerPatch(context, subject, tried.value, options)
+      : answered({ remedy: unsafe[0]?.remedy ?? APPLY_BY_HAND });
+  if (!offered.ok) return offered;
+  if ('triedCommit' in offered.value) return answered(offered.value);
+  const wrong = [...corrections.filter(({ isNeeded }) => isNeeded), ...unsafe];
+  if (wrong.length === 0) {
+    if (corrections.length > 0 && !json)
+      printLines(environment.err, ['Deploying without the patch. idunn try --apply writes it.']);
+    return asItIs;
+  }
   return declined(
     'guess-unconfirmed',
     `the recipe of ${asked.target} has guesses, and a trial found that ${wrong.map(({ what }) => what).join('; ')}`,
-    `Run idunn try --apply, and commit. To deploy it as it is, delete the lines that begin "${GUESS_MARK}".`,
+    `${offered.value.remedy} To deploy it as it is, delete the lines that begin "${GUESS_MARK}".`,
   );
 }
 
-/** Shows what a trial finds, if the service has never been live and `init` wrote the recipe in this directory. */
-export async function explainFailure(context: Context, asked: FirstDeployment): Promise<void> {
-  const subject = await subjectOf(context, asked);
-  if (subject === null || !subject.recipe.includes('Written by idunn init')) return;
-  const status = await context.client.status(asked.target);
-  const known = status.ok ? status.value.targets[0] : undefined;
-  if (known === undefined || (known.admitted ?? known.static ?? known.down)) return;
-  const tried = await observe(context, subject);
-  if (tried.ok) tell(context, tried.value);
+/**
+ * After a failed first start: shows what a trial finds, if `init` wrote the recipe in this directory. Returns what to
+ * deploy next, or `null` if nothing was corrected.
+ */
+export async function correctFailure(
+  context: Context,
+  asked: FirstDeployment,
+  options: ProjectOptions & { readonly operationId?: string },
+): Promise<Answer<TriedRef | null>> {
+  const subject = await subjectOf(context, asked, options.from);
+  if (subject === null || !isByInit(subject.recipe)) return answered(null);
+  const tried = await observe(context, subject, { isBrief: true });
+  if (!tried.ok) return answered(null);
+  tell(context, tried.value);
+  if (tried.value.corrections.length === 0) return answered(null);
+  // The caller of --operation-id expects one transaction.
+  const offered =
+    options.operationId === undefined && unsafeIn(tried.value).length === 0
+      ? await offerPatch(context, subject, tried.value, options)
+      : answered({ remedy: APPLY_BY_HAND });
+  if (!offered.ok) return offered;
+  if ('triedCommit' in offered.value) return answered(offered.value);
+  printLines(context.environment.err, [offered.value.remedy]);
+  return answered(null);
 }
 
+const unsafeIn = (result: TrialResult): TrialResult['findings'] =>
+  faultsOf(result).filter(({ id }) => UNNOTICED.test(id));
+
 function tell({ environment, json }: Context, result: TrialResult): void {
-  const next = result.corrections.length === 0 ? [] : ['', 'idunn try shows this patch, and --apply writes it.'];
-  if (!json) printLines(environment.err, [...renderTrial(result, styleOf(environment, environment.err)), ...next, '']);
+  if (!json) printLines(environment.err, [...renderTrial(result, styleOf(environment, environment.err)), '']);
 }
 
 /**
@@ -85,7 +124,7 @@ async function subjectOf({ environment }: Context, { target, ref }: FirstDeploym
   const tree = here.ok && way !== '' ? await openWorkTree(environment, join(here.value.directory, way)) : here;
   if (!tree.ok || tree.value.recipe === null) return null;
   const { recipe, facts } = tree.value;
-  const isCommitted = facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;
+  const isCommitted = await (await recipeGit(environment, tree.value.directory)).isCommitted(RECIPE);
   const isOurs = targetIn(recipe) === target && !recipe.includes('[static_release]');
-  return isCommitted && isOurs ? { target, ref, recipe, facts } : null;
+  return isCommitted && isOurs ? { target, ref, recipe, facts, tree: tree.value } : null;
 }

@@ -1,10 +1,15 @@
 import { type Answer, answered, declined } from '@idunn/client';
+import { likelyCause } from '@idunn/client/steps';
+import { errorLineOf } from '@idunn/client/words';
 import { runTrial, type StartOnce, type TrialResult } from '@idunn/init';
 import type { Context } from '../context.ts';
+import { stepText } from '../follow/stage-reporter.ts';
+import { stepLines } from '../follow/step-lines.ts';
 import type { WorkTreeContent } from '../init/work-tree.ts';
 import { printable } from '../render/print.ts';
+import { isByInit } from './commit.ts';
 
-const LINE_CHARACTERS = 80;
+const LINE_CHARACTERS = 120;
 
 /** A line that wraps could not be cleared. */
 const PASSING_CHARACTERS = 60;
@@ -18,7 +23,7 @@ export interface TrialSubject {
 
 /**
  * Has the daemon start the app as often as the trial needs, and shows the progress.
- * `isBrief` leaves only one line: the steps are shown in passing, and only on a terminal.
+ * On a terminal, `isBrief` shows the steps only in passing.
  */
 export async function observe(
   context: Context,
@@ -30,9 +35,12 @@ export async function observe(
   const say = (line: string): void => void (json || environment.err.write(`${printable(line)}\n`));
   const clear = isBrief && !json && environment.err.terminal ? '\r\u001b[K' : '';
   const show = (line: string): void => {
-    if (!isBrief) say(line);
-    else if (clear !== '') environment.err.write(`${clear}${printable(line).slice(0, PASSING_CHARACTERS)}`);
+    if (clear === '') say(line);
+    else environment.err.write(`${clear}${printable(line).slice(0, PASSING_CHARACTERS)}`);
   };
+  const steps = stepLines(environment, (note) =>
+    show(`  ${stepText({ ...note, text: note.text.replaceAll('\n', ' ') }).slice(0, LINE_CHARACTERS)}`),
+  );
   const stop = new AbortController();
   const forget = environment.onInterrupt(() => stop.abort());
   const startOnce: StartOnce = async (request, trying) => {
@@ -40,21 +48,35 @@ export async function observe(
     const events = await client.try({ target, ref, ...request }, stop.signal);
     if (stop.signal.aborted) environment.endInterrupted();
     if (!events.ok) return events;
-    let step = '';
     for await (const event of events.value) {
       if (event.schema === 'idunn.observation/v1') return answered(event);
       if (event.schema !== 'idunn.try-progress/v1') return { ok: false, refusal: event.refusal };
-      if (event.step !== step && trying.length === 0) show(`  ${event.step}: ${event.text.slice(0, LINE_CHARACTERS)}`);
-      step = event.step;
+      if (trying.length === 0) steps.add(event);
     }
     if (stop.signal.aborted) environment.endInterrupted();
     return declined('daemon-unreachable', 'the trial ended without a result', 'Run idunn try again.');
   };
   say(`Trying ${target} on throwaway data, without a network after the build.`);
   try {
-    return await runTrial(recipe, facts, startOnce);
+    const tried = await runTrial(recipe, facts, startOnce);
+    return tried.ok ? answered(withBuildExplained(tried.value, recipe)) : tried;
   } finally {
+    steps.stop();
     if (clear !== '') environment.err.write(clear);
     forget();
   }
+}
+
+/** Gives the one finding of a failed build the error's line, and the remedy that a deployment would name. */
+function withBuildExplained(result: TrialResult, recipe: string): TrialResult {
+  if (result.buildFailure === undefined) return result;
+  const author =
+    isByInit(recipe) && recipe.includes('[[step]]')
+      ? 'idunn init wrote the build’s steps, so the app may be sound. '
+      : '';
+  const buildFailure = { ...result.buildFailure, remedy: author + result.buildFailure.remedy };
+  const remedy = [likelyCause(buildFailure) ?? [], buildFailure.remedy].flat().join(' ');
+  const error = errorLineOf(buildFailure);
+  const findings = result.findings.map((one) => ({ ...one, what: error ? `${one.what}: ${error}` : one.what, remedy }));
+  return { ...result, buildFailure, findings };
 }

@@ -1,33 +1,21 @@
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import {
-  patchedBinding,
-  patchedRecipe,
-  RECIPE,
-  SERVER_SECRET,
-  type TrialResult,
-  withoutAsked,
-  withoutGuessMarks,
-} from '@idunn/init';
-import { placeInFleet } from '@idunn/install/setup';
+import { RECIPE, SERVER_SECRET, type TrialResult } from '@idunn/init';
 import { shellQuoted } from '@idunn/install/shell';
-import { makeOwnDirectory, replaceFile } from '@idunn/install/system';
-import { messageOf } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import { push } from '../deploy/push.ts';
-import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
-import { differencesOf, targetIn, textAt } from '../init/again.ts';
-import { renderDifferences } from '../init/render.ts';
+import { targetIn } from '../init/again.ts';
 import { valueCommands } from '../init/value-commands.ts';
 import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
 import { cloneHere } from '../project/name-meaning.ts';
 import { someFiles } from '../render/format.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { renderFault } from '../render/refusal.ts';
+import { hasNoOrigin } from './commit.ts';
 import { observe } from './observe.ts';
+import { patchFiles, renderPatch } from './patch-files.ts';
 import { faultsOf, renderTrial, verdictOf } from './render.ts';
 
 export interface TryOptions extends CommonOptions {
@@ -40,6 +28,10 @@ export async function tryApp(environment: Environment, options: TryOptions): Pro
   const sent = environment.caller?.workTree;
   const tree = sent === undefined ? await openWorkTree(environment, options.repository) : answered(sent);
   const context = await openContext(environment, options);
+  if (context.ok && sent?.trial !== undefined) {
+    printJson(environment, await patchFiles(context.value, sent, sent.trial, options));
+    return EXIT.done;
+  }
   const exit = !tree.ok ? tree : context.ok ? await tryTree(context.value, tree.value, options) : context;
   return exit.ok ? exit.value : refuse(environment, options.json ?? false, exit.refusal);
 }
@@ -63,7 +55,7 @@ export async function refToTry(context: Context, tree: WorkTree): Promise<Answer
 }
 
 async function tryTree(context: Context, tree: WorkTree, options: TryOptions): Promise<Answer<number>> {
-  const { environment, json, style, located } = context;
+  const { environment, json, style } = context;
   const noDaemon = await offerDaemon(context, {});
   if (noDaemon !== null) return { ok: false, refusal: noDaemon };
   const ref = await refToTry(context, tree);
@@ -75,26 +67,12 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   const tried = await observe(context, { target, ref: ref.value, recipe, facts: tree.facts });
   if (!tried.ok) return tried;
   const result = tried.value;
-  const fleet = await placeInFleet(environment, { fleet: located.directory, port: 0 }, target);
-  if (!fleet.ok) return fleet;
-  const { stateRoot } = fleet.value;
-  const files = await patchedFiles(join(located.directory, 'bindings', `${target}.toml`), stateRoot, tree, result);
-  const [newRecipe, newBinding] = files;
-  const patch = differencesOf(files);
-  const { faults } = await checkFiles({
-    fleet: { directory: located.directory, text: null },
-    recipe: { file: newRecipe.path, text: withoutAsked(newRecipe.text, newBinding.text) },
-    binding: { file: newBinding.path, text: newBinding.text },
-  });
-  if (!json) {
-    const shown = [
-      ...renderDifferences(patch, style, 'patch'),
-      ...faults.flatMap((one) => ['', ...renderFault(one, style)]),
-    ];
-    printLines(environment.out, [...renderTrial(result, style), ...shown, '']);
-  }
+  const checked = await patchFiles(context, tree, result);
+  if (!checked.ok) return checked;
+  const { patch, faults } = checked.value;
+  if (!json) printLines(environment.out, [...renderTrial(result, style), ...renderPatch(checked.value, style), '']);
   const applied = patch.length > 0 && faults.length === 0 && (options.apply ?? (await agrees(context)));
-  const written = applied ? await write(tree, files, stateRoot) : answered(null);
+  const written = applied ? await patchFiles(context, tree, result, { apply: true }) : answered(null);
   if (!written.ok) return written;
   const isPatched = applied || !result.corrections.some(({ isNeeded }) => isNeeded);
   const works = isPatched && faults.length + faultsOf(result).length === 0;
@@ -111,46 +89,11 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   return answered(works ? EXIT.done : EXIT.failed);
 }
 
-const shownOf = ({ findings, corrections, ...rest }: TrialResult): object => ({
+const shownOf = ({ findings, corrections, buildFailure: _, ...rest }: TrialResult): object => ({
   ...rest,
   findings: findings.map(({ kind, what, remedy, output }) => ({ kind, what, remedy, output })),
   corrections: corrections.map(({ what, change, isNeeded }) => ({ what, change, isNeeded })),
 });
-
-interface PatchedFile {
-  readonly path: string;
-  readonly text: string;
-  readonly before: string;
-}
-
-type PatchedFiles = readonly [recipe: PatchedFile, binding: PatchedFile];
-
-async function patchedFiles(
-  path: string,
-  stateRoot: string,
-  tree: WorkTree,
-  result: TrialResult,
-): Promise<PatchedFiles> {
-  const [recipe, binding] = [tree.recipe ?? '', (await textAt(path)) ?? ''];
-  const settled = (text: string): string => (faultsOf(result).length === 0 ? withoutGuessMarks(text) : text);
-  return [
-    { path: join(tree.directory, RECIPE), before: recipe, text: settled(patchedRecipe(recipe, result.corrections)) },
-    { path, before: binding, text: settled(patchedBinding(binding, result.corrections, stateRoot)) },
-  ];
-}
-
-/** The binding comes first: a grant that nothing asks for does no harm. */
-async function write(tree: WorkTree, [recipe, binding]: PatchedFiles, stateRoot: string): Promise<Answer<null>> {
-  try {
-    if (binding.text.includes(stateRoot) && !binding.before.includes(stateRoot)) await makeOwnDirectory(stateRoot);
-    if (binding.text !== binding.before) await replaceFile(binding.path, binding.text, true);
-    if (recipe.text !== recipe.before) await tree.writeRecipe(recipe.text);
-    return answered(null);
-  } catch (error) {
-    const remedy = 'Correct the permissions or free some space, and run idunn try --apply again.';
-    return declined('init-not-written', messageOf(error), remedy);
-  }
-}
 
 async function agrees({ environment, json }: Context): Promise<boolean> {
   const answer = json ? null : await environment.ask('Apply this patch, with its grants in the binding? [y/N] ');
@@ -175,12 +118,9 @@ async function nextCommands(
   return [
     ...values,
     ...(lacksLogin ? [`${idunn} postgres setup ${target}`] : []),
-    ...(isCommitted ? [] : [`git add ${RECIPE}`, `git commit -m "Say how ${target} is deployed"`]),
+    ...(isCommitted
+      ? []
+      : [`git add ${facts.recipeIgnoredBy ? '-f ' : ''}${RECIPE}`, `git commit -m "Say how ${target} is deployed"`]),
     `${idunn} up ${target}${pushes ? ' --from .' : ''}`,
   ];
-}
-
-async function hasNoOrigin(client: Context['client'], target: string): Promise<boolean> {
-  const pushes = await client.pushes(target);
-  return pushes.ok && pushes.value.hasOrigin === false;
 }

@@ -1,6 +1,7 @@
 import type { RefusalAnswer } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { refusedWrite } from '../format.ts';
+import { versionRemedy } from './needed-version.ts';
 
 const OF_A_START = /^(?:candidate-exited|rehearsal-failed)$/;
 const OF_A_STEP = /^step-failed$/;
@@ -39,6 +40,8 @@ export function likelyCause({ code, detail }: DeepReadonly<RefusalAnswer>): stri
   const lastFirst = textsOf(detail).toReversed().join('\n');
   const write = OF_A_START.test(code) ? refusedWrite(lastFirst) : null;
   if (write !== null) return `It could not write or open ${write.path}, and a release is read-only. ${write.remedy}`;
+  const version = OF_A_STEP.test(code) ? versionRemedy(lastFirst) : undefined;
+  if (version !== undefined) return version;
   for (const [codes, printed, cause] of CAUSES) {
     const found = codes.test(code) ? printed.exec(lastFirst) : null;
     if (found !== null) return cause(found[1] ?? found[2] ?? '');

@@ -57,3 +57,18 @@ test('a project shows the newest container of each service, however old it is', 
   assert.equal(ids({ process: 'web', previous: true }), 'bb');
   assert.equal(ids({ process: 'web', since: 1 }), 'bb cc dd');
 });
+
+test('a first build is shown and followed into its launch, and its failure does not repeat its lines', () => {
+  const output = { activation: 'build-1', process: 'build' };
+  const failure = { activation: 'failed-build-1', process: 'build' };
+  const first = chooseLogs('shop', [output], { follow: true });
+  assert.ok(first.ok);
+  assert.deepEqual(first.value.logs, [output]);
+  assert.deepEqual(
+    [failure, ...KEPT].filter((log) => first.value.follows?.(log)),
+    KEPT,
+  );
+  const failed = chooseLogs('shop', [output, failure], { since: 1 });
+  assert.deepEqual(failed.ok && failed.value.logs, [failure]);
+  assert.partialDeepStrictEqual(chooseLogs('shop', [...KEPT, output], {}), { value: { activation: 'c' } });
+});

@@ -1,4 +1,4 @@
-import { containerOfLaunch, isFailureLog, type LogName, type LogRequest } from '@idunn/drivers';
+import { containerOfLaunch, isBuildOutput, isFailureLog, type LogName, type LogRequest } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 export interface LogChoice {
@@ -17,23 +17,29 @@ function writerOf({ activation, process, replica }: LogName): string | number | 
   return container === null ? replica : `${process} ${container.number}`;
 }
 
+const isOfNoLaunch = (log: LogName): boolean => isFailureLog(log) || isBuildOutput(log);
+
+/** The log of a failed build repeats the end of that build's output. */
+const isOfFailedBuild = (log: LogName | undefined): boolean => log?.process === 'build' && isFailureLog(log);
+
 /**
- * Chooses the launches whose logs are shown: the named one, else all since a time, else each writer's newest. `kept`
+ * Chooses the launches whose logs are shown: the named one, else all since a time, else each writer's newest. `all`
  * is in launch order. The returned `activation` is the newest one chosen.
  */
 export function chooseLogs(
   target: string,
-  kept: readonly LogName[],
+  all: readonly LogName[],
   { activation: named, previous = false, process, replica, since, lines, follow = false }: LogChoice,
 ): Outcome<LogRequest & { readonly activation: string }> {
+  const kept = all.filter((log, at) => !isBuildOutput(log) || !isOfFailedBuild(all[at + 1]));
   const none = (reason: string): Outcome<never> => refused(refusal('log-absent', reason));
   if (kept.length === 0) return none(`nothing of ${target} was ever started`);
   const isOfReplica = (log: LogName): boolean => replica === undefined || (log.replica ?? 1) === replica;
   if (!kept.some(isOfReplica)) return none(`no log of replica ${replica} of ${target} is kept`);
-  // The log of a failed build or rehearsal does not replace the service's own log.
-  const showsFailures = named !== undefined || kept.every(isFailureLog);
+  // The log of a build or of a failed rehearsal does not replace the service's own log.
+  const showsAll = named !== undefined || kept.every(isOfNoLaunch);
   const isOfProcess = (log: LogName): boolean =>
-    isOfReplica(log) && (process === undefined ? showsFailures || !isFailureLog(log) : log.process === process);
+    isOfReplica(log) && (process === undefined ? showsAll || !isOfNoLaunch(log) : log.process === process);
   // Show a removed replica's logs only if the caller names an activation, a replica or a start time.
   const isAsked = named !== undefined || replica !== undefined || since !== undefined;
   const shown = kept.filter((log) => isOfProcess(log) && (isAsked || log.scaledAway !== true));
@@ -53,7 +59,7 @@ export function chooseLogs(
   const isOfOne = (log: LogName): boolean =>
     isOfProcess(log) && (named === undefined ? ofEach : [named]).includes(log.activation);
   const isPinned = named !== undefined || previous;
-  const followed = isPinned ? isOfOne : isOfProcess;
+  const followed = isPinned ? isOfOne : (log: LogName): boolean => isOfProcess(log) && !isOfFailedBuild(log);
   return ok({
     activation,
     logs: kept.filter(isPinned || since === undefined ? isOfOne : isOfProcess),

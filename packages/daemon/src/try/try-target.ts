@@ -1,5 +1,5 @@
 import { type EngineApi, type Requester, whySourceRevoked } from '@idunn/authority';
-import { type ObservedRun, type TrialObservation, type TryRequest } from '@idunn/client';
+import { type ObservedRun, type RefusalAnswer, type TrialObservation, type TryRequest } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, type Binding, isFromGit, isStaticPlan, type ReleaseProgress } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
@@ -79,9 +79,8 @@ function failedBuild(plan: AnyPlan, why: Refusal): Outcome<TrialObservation> {
   const detail = Object(why.detail) as { step?: string; exit?: number; signal?: string; lastLines?: string[] };
   const { step: name, exit: exitCode = null, signal = null, lastLines = [] } = detail;
   if (why.code !== 'step-failed' || name === undefined) return refused(why);
-  return ok(
-    observed(plan, [runOf('build', { name, exitCode, signal, output: [...lastLines, why.reason].join('\n') })]),
-  );
+  const run = runOf('build', { name, exitCode, signal, output: [...lastLines, why.reason].join('\n') });
+  return ok({ ...observed(plan, [run]), buildFailure: why as RefusalAnswer });
 }
 
 const runOf = (kind: ObservedRun['kind'], more: Partial<ObservedRun>): ObservedRun => ({

@@ -178,3 +178,10 @@ test('a first database beside files may be migrated, by a shell too, and only wi
   assert.match(bindingWith('require_undo = false\n', { recipe, found: {} }), /require_undo = false/);
   assert.doesNotMatch(bindingWith('', { recipe }), /transition|interpreter/, 'I11: a commit grants nothing');
 });
+
+test('a queue’s own worker command gets the Redis and the database of the app', () => {
+  const files = { 'requirements.txt': 'rq==2.0', 'app.py': 'os.environ.get("JOBS_URL", "redis://localhost/2")' };
+  const found = serverVariables(factsOf(files), 'redis', 'redis');
+  assert.deepEqual(Object.keys(found), ['JOBS_URL', 'RQ_REDIS_URL']);
+  assert.equal(found['RQ_REDIS_URL'], found['JOBS_URL']);
+});

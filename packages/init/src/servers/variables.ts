@@ -3,12 +3,20 @@
 import { SERVERS, type ServerProduct } from '@idunn/kernel';
 import { declaredOf } from '../declared/index.ts';
 import type { Facts } from '../facts.ts';
+import { dependenciesOf } from '../guess/dependencies.ts';
 import { readVariables } from '../guess/environment.ts';
 import { serverSigns } from '../guess/state-signs.ts';
 import type { Proposal } from '../model.ts';
 import { LOGIN_AND_PLACE, type LoginPart, loginPartOf, loginSlot, loginsOf, partNamed } from '../postgres/logins.ts';
 
 type Variables = Readonly<Record<string, string>>;
+
+/** By package: the variable in which a queue's own worker command looks for Redis. No source of the app names it. */
+const OF_WORKERS: ReadonlyMap<string, string> = new Map([
+  ['rq', 'RQ_REDIS_URL'],
+  ['sidekiq', 'REDIS_URL'],
+  ['resque', 'REDIS_URL'],
+]);
 
 /** A part of the login at a server, in slots. */
 export function serverSlot(kind: ServerProduct, link: string, part: LoginPart): string {
@@ -43,7 +51,11 @@ export function serverVariables(facts: Facts, kind: ServerProduct, link: string)
     if (store === null) return /(?:REDIS|VALKEY)_(?:UR[LI]|HOST|PORT|PASSWORD)$|^CELERY_BROKER_URL$/.test(name);
     return !/^(?:PG|POSTGRES)/.test(name) && loginPartOf(name.replace(/^(?:MYSQL|MARIADB)_/, 'DB_')) !== null;
   });
-  return Object.fromEntries(named.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
+  const workers = store === null ? dependenciesOf(facts).flatMap(({ name }) => OF_WORKERS.get(name) ?? []) : [];
+  // The worker must use the database number that the app does.
+  const app = named.find(({ name }) => name === 'REDIS_URL') ?? named[0] ?? { name: 'REDIS_URL', fallback: null };
+  const all = [...workers.flatMap((name) => [app, { ...app, name }]), ...named];
+  return Object.fromEntries(all.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
 }
 
 /** The servers for which an app has both a driver and variables, with those variables. PostgreSQL has its own way. */

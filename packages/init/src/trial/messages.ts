@@ -38,7 +38,6 @@ export function errorsOf({ seen: { runs, pages } }: TrialStart): string {
 }
 
 export function messageFindings(start: TrialStart): readonly TrialFinding[] {
-  if (start.seen.runs.some((run) => run.kind === 'build' && hasFailed(run))) return [];
   const errors = errorsOf(start);
   return [...missingVariables(start, errors), ...missingTables(start, errors), ...missingAssets(start, errors)];
 }

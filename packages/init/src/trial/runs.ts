@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from 'node:util';
-import { compareToolVersions } from '@idunn/kernel';
 import type { ObservedRun } from '@idunn/schemas';
 import { hasAnswered, hasFailed, type TrialFinding, type TrialStart } from './model.ts';
 
@@ -31,39 +30,15 @@ function endOf({ end, exitCode, signal }: ObservedRun): string {
   return end === 'not-started' ? 'did not start' : 'did not end in time';
 }
 
-/** How installers and compilers name the oldest version of a language that they accept. */
-const NEEDS_VERSION = {
-  python: /(?:Requires-Python |requires a different Python: \S+ not in '|[rR]equires Python )>= ?(3\.\d+)/g,
-  node: /(?:(?:error|ERR!) notsup Required: \{.*"node":"|engine "node" .* Expected version ")\D*(\d+)/g,
-  go: /requires go >= (1\.\d+)/g,
-  java: /(?:release version|invalid (?:target|source) release:) (\d+)/g,
-  ruby: /(?:requires ruby version >=|Gemfile specified) (\d\.\d)/gi,
-};
-
-function versionRemedy(output: string): string | undefined {
-  // pip also lists the releases that it passed over when it fails for another reason.
-  const pinned = /No matching distribution found for \S+?==(\S+)/.exec(output)?.[1];
-  const own = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
-  return Object.entries(NEEDS_VERSION).flatMap(([tool, pattern]) => {
-    const versions = [...(own ?? (pinned ? '' : output)).matchAll(pattern)].map(([, version = '']) => version);
-    const line = `${tool} = "${versions.toSorted(compareToolVersions).at(-1)}"`;
-    const grant = `add "${tool}" to tools = […] below target in the binding, and run idunn try again`;
-    return versions.length === 0
-      ? []
-      : `It needs another ${tool}. Write ${line} under [tools] of the recipe, ${grant}.`;
-  })[0];
-}
-
 /** How the build, the migrations and the processes ended. */
 export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
   return seen.runs.flatMap((run): readonly TrialFinding[] => {
     const [id, subject, output] = [`${run.kind} ${run.name}`, subjectOf(run), lastLines(run.output)];
-    const whole = run.kind === 'build' ? ` The whole output: idunn logs ${seen.target} --process build` : '';
-    const specific = versionRemedy(run.output) ?? (run.kind === 'service' ? socketRemedy(run.output) : null);
+    const specific = run.kind === 'service' ? socketRemedy(run.output) : null;
     const remedy =
       run.kind === 'service' && run.exitCode === 0
         ? 'This may not be its server. Name the command that starts that: idunn init --overwrite -- COMMAND'
-        : `${specific ?? 'Correct the recipe or commit a fix, and run idunn try again.'}${whole}`;
+        : (specific ?? 'Correct the recipe or commit a fix, and run idunn try again.');
     if (run.kind === 'command') return [];
     if (hasFailed(run)) return [{ id, kind: 'fault', what: `${subject} ${endOf(run)}`, output, remedy }];
     if (run.kind === 'build') return [];

@@ -28,12 +28,12 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
   const dialled = [...new Set(seen.dialled.map(({ port }) => port))].map((port): TrialFinding => {
     const [id, server = `port ${port}`] = [`dials ${port}`, SERVERS[port]];
     if (server !== 'PostgreSQL') {
-      const rehearse =
+      const rehearse = isNeeded ? ' If it cannot start without, set rehearsal.network = true in the binding.' : '';
+      const remedy =
         server === 'Redis'
-          ? ' If redis-server is installed here, trials and rehearsals without a container then get an empty one.'
-          : ' If it cannot start without, set rehearsal.network = true in the binding.';
-      const remedy = `Run that server, and give the app its address with idunn env set.${isNeeded ? rehearse : ''}`;
-      return { id, kind: 'question', what: `it connects to ${server}, which Idunn does not provide`, remedy };
+          ? 'Run idunn add redis --variable NAME, with the variable in which it looks for the address.'
+          : `Run that server, and give the app its address with idunn env set.${rehearse}`;
+      return { id, kind: 'question', what: `it connects to ${server}, at an address that is not Idunn’s`, remedy };
     }
     if (database === undefined) {
       const remedy = 'Run idunn init --postgres --overwrite, or give the address of your own with idunn env set.';

@@ -35,12 +35,17 @@ export interface TrialResult {
   readonly asked: readonly Pick<AskedVariable, 'name' | 'isSecret'>[];
   /** The servers that it ran without. */
   readonly untried: readonly string[];
+  readonly buildFailure?: TrialObservation['buildFailure'];
 }
 
 type Tried = TrialResult['corrections'][number] & { readonly id: string };
 type Judged = { readonly seen: TrialObservation; readonly findings: readonly TrialFinding[] };
 
+const isBuilt = ({ runs }: TrialObservation): boolean => !runs.some((run) => run.kind === 'build' && hasFailed(run));
+
 function findingsOf(start: TrialStart): readonly TrialFinding[] {
+  // No attempt mends a build, and each would repeat it.
+  if (!isBuilt(start.seen)) return runFindings(start);
   const judges = [portFindings, messageFindings, serverFindings, writeFindings, pageFindings, runFindings];
   // An app that cannot start cannot tell its settings either.
   return [...judges, ...(hasAnswered(start.seen) ? [settingsFindings] : [])].flatMap((judge) => judge(start));
@@ -53,8 +58,7 @@ const clash = (one: Tried, other: Tried): boolean =>
   );
 
 /** How far a start got. An attempt that lowers this has done harm. */
-const progressOf = (seen: TrialObservation): number =>
-  hasAnswered(seen) ? 2 : seen.runs.some((run) => run.kind === 'build' && hasFailed(run)) ? 0 : 1;
+const progressOf = (seen: TrialObservation): number => (hasAnswered(seen) ? 2 : isBuilt(seen) ? 1 : 0);
 
 /** Starts the app, tries a correction for each finding, and keeps those after which the finding is gone. */
 export async function runTrial(
@@ -96,8 +100,10 @@ export async function runTrial(
     const next = await start(added);
     if (!next.ok && !isAboutFiles(next.refusal.code)) return next;
     const isWorse = !next.ok || progressOf(next.value.seen) < progressOf(last.seen);
+    const step = next.ok && !isBuilt(next.value.seen) && added.find(({ id }) => id.startsWith('step '));
+    if (step) spent.add(keyOf(step));
     // It is not known which of several attempts did harm, so each gets a start of its own.
-    if (isWorse && added.length > 1) atOnce = 1;
+    else if (isWorse && added.length > 1) atOnce = 1;
     else for (const one of added) spent.add(keyOf(one));
     if (!next.ok || isWorse) continue;
     const helped = added.filter((one) => next.value.findings.every(({ id }) => id !== one.id));
@@ -120,6 +126,7 @@ export async function runTrial(
       .map((one) => (one.lastResort ? { id: one.id, kind: 'question', ...one.lastResort.cost } : one)),
     asked: [...new Set([...required, ...seen.placeholders])].map((name) => ({ name, isSecret: holdsSecret(name) })),
     untried: untriedServers(seen),
+    buildFailure: seen.buildFailure,
   });
 }
 

@@ -46,7 +46,7 @@ export const daemonErrors = entries({
   }),
   'guess-unconfirmed': userFinal({
     reason: 'No trial before the first deployment confirmed what idunn init had guessed.',
-    remedy: 'Run idunn try --apply, and commit the recipe.',
+    remedy: 'Run idunn up in a clone of the app, at a terminal or with --yes.',
   }),
   'init-exists': userFinal({
     reason: 'A file that idunn init would write already exists; nothing was written.',

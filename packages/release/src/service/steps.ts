@@ -1,11 +1,12 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RunnerGrant } from '../model/plan.ts';
+import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { PlannedStep, RunnerGrant } from '../model/plan.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { ProjectStep, RunReport, SourceHistory } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepLookup } from '../ports/step-cache-port.ts';
 import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
+import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { stageId } from '../source/stage-paths.ts';
 import type { Collector } from './collect.ts';
 import type { ReleaseServicePorts } from './ports.ts';
@@ -79,7 +80,7 @@ export async function runSteps(
               { plan, step: { ...step, cache }, grant, stage, listed },
               { runIn, progress, signal },
             );
-      if (!run.ok) return run;
+      if (!run.ok) return grant.kind === 'compose' ? run : refused(withStepOrigin(run.refusal, plan, step));
       owner = cache === undefined && step.dockerfile === undefined ? step.profile : null;
       if ('reused' in run.value) {
         reused[step.id] = run.value.reused;
@@ -95,6 +96,17 @@ export async function runSteps(
     // A listed tree needs the results until it is installed.
     if (listed === undefined) await ports.stepCache.evict(plan);
   }
+}
+
+/** Says where a failed step is written, since the fault may lie in the step and not in the app. */
+function withStepOrigin(why: Refusal, { source }: AnyPlan, step: PlannedStep): Refusal {
+  if (why.code !== 'step-failed') return why;
+  if (source.files !== undefined) {
+    return { ...why, remedy: 'Idunn wrote this step. Check the machine for what its output names, and deploy again.' };
+  }
+  if (step.dockerfile !== undefined) return why;
+  const place = source.recipePath === FALLBACK_RECIPE ? 'the recipe that the binding holds' : source.recipePath;
+  return { ...why, remedy: `The step’s command is in ${place}. ${why.remedy}` };
 }
 
 function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): ProjectStep {

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Json, Refusal } from '@idunn/kernel';
-import type { ReleasePort } from '@idunn/release';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
 import { logFiles, type Redactor } from '../activations/log-file.ts';
 import { logPathIn } from '../activations/log-names.ts';
@@ -92,37 +91,23 @@ export async function withKeptLog(why: Refusal, log: FailureLog): Promise<Refusa
   return { ...shown, remedy, ...('log' in detail && { detail: { ...fieldsOf(shown.detail), log: file } }) };
 }
 
-const fieldsOf = (detail: Json | undefined): Readonly<Record<string, Json>> =>
+export const fieldsOf = (detail: Json | undefined): Readonly<Record<string, Json>> =>
   typeof detail === 'object' && detail !== null && !Array.isArray(detail) ? (detail as Record<string, Json>) : {};
 
 async function keep({ logs, target, part, text }: FailureLog): Promise<string> {
   const file = logPathIn(logs, target, `${prefixOf(part)}${randomUUID()}`, part);
-  const directory = dirname(file);
+  await makeRoom(dirname(file), prefixOf(part));
+  await placePrivate(file, text.endsWith('\n') ? text : `${text}\n`);
+  return file;
+}
+
+/** Deletes the oldest files with this prefix, so that one more may be kept. */
+export async function makeRoom(directory: string, prefix: string): Promise<void> {
   await makeDirectory(directory);
-  const names = (await namesIn(directory)).filter((name) => name.startsWith(prefixOf(part)));
+  const names = (await namesIn(directory)).filter((name) => name.startsWith(prefix));
   const dated = await Promise.all(
     names.map(async (name) => ({ name, atMs: (await statsOf(join(directory, name)))?.mtimeMs ?? 0 })),
   );
   const older = dated.toSorted((one, other) => other.atMs - one.atMs).slice(KEPT_FAILURE_LOGS - 1);
   for (const { name } of older) await unlinkIfThere(join(directory, name));
-  await placePrivate(file, text.endsWith('\n') ? text : `${text}\n`);
-  return file;
 }
-
-/**
- * Saves the log of a failed build, because the next build replaces the staging directory. The runner has already
- * redacted it.
- */
-export const withBuildLogs = <Port extends ReleasePort>(logs: string, port: Port): Port => ({
-  ...port,
-  async seal(plan, signal, progress) {
-    const sealed = await port.seal(plan, signal, progress);
-    const { log } = sealed.ok || signal.aborted ? {} : fieldsOf(sealed.refusal.detail);
-    if (sealed.ok || typeof log !== 'string') return sealed;
-    const text = await wholeLog(log);
-    return {
-      ok: false,
-      refusal: await withKeptLog(sealed.refusal, { logs, target: plan.target, part: 'build', text }),
-    };
-  },
-});

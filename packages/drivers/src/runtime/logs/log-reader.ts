@@ -1,9 +1,9 @@
 import { watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { spansIn, timesOf } from '../activations/log-times.ts';
 import { absent, bytesOf, LogCursor, type Start, statsOf } from './log-cursor.ts';
-import type { LogName, LogReader, LogRequest, TimedLine } from './port.ts';
+import { BUILD_OUTPUT, isBuildOutput, type LogName, type LogReader, type LogRequest, type TimedLine } from './port.ts';
 
 export interface LogSource {
   logTail(target: string, activation: string, lines: number): Promise<readonly string[]>;
@@ -26,12 +26,17 @@ export function logReader(logs: string, source: LogSource, whose: Whose = async 
 }
 
 function nameOf(file: string): LogName | null {
+  const { prefix, extension } = BUILD_OUTPUT;
+  if (file.startsWith(prefix) && file.endsWith(extension))
+    return { activation: basename(file, extension), process: 'build' };
   const [, activation, process = 'main'] = /^([^@]+)(?:@(.+))?\.log$/.exec(file) ?? [];
   return activation === undefined ? null : { activation, process };
 }
 
-const fileOf = ({ activation, process }: LogName): string =>
-  process === 'main' ? `${activation}.log` : `${activation}@${process}.log`;
+function fileOf({ activation, process }: LogName): string {
+  if (isBuildOutput({ activation, process })) return `${activation}${BUILD_OUTPUT.extension}`;
+  return process === 'main' ? `${activation}.log` : `${activation}@${process}.log`;
+}
 
 const filesIn = async (directory: string): Promise<readonly string[]> => (await readdir(directory).catch(absent)) ?? [];
 

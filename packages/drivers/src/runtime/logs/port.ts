@@ -33,3 +33,8 @@ export interface LogReader {
   /** Yields the existing lines by time, then `end`, then new lines until `signal` aborts. */
   read(target: string, asked: LogRequest, signal: AbortSignal): AsyncIterable<TimedLine | 'end'>;
 }
+
+/** Names the file to which a build writes while it runs. Earlier versions would take a `.log` for a launch. */
+export const BUILD_OUTPUT = { prefix: 'build-', extension: '.out' } as const;
+
+export const isBuildOutput = ({ activation }: LogName): boolean => activation.startsWith(BUILD_OUTPUT.prefix);

@@ -31,7 +31,7 @@ export const buildErrors = entries({
   }),
   'step-failed': userRetryable({
     reason: 'A build step failed.',
-    remedy: 'Read the last lines of its output, correct the source, and deploy again.',
+    remedy: 'Correct what its output names, and deploy again.',
   }),
   'step-not-started': userRetryable({
     reason: 'A build step could not be started.',

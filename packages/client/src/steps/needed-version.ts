@@ -1,0 +1,27 @@
+/** How installers and compilers name the oldest version of a language that they accept. */
+const NEEDS_VERSION = {
+  python: /(?:Requires-Python |requires a different Python: \S+ not in '|[rR]equires Python )>= ?(3\.\d+)/g,
+  node: /(?:(?:error|ERR!) notsup Required: \{.*"node":"|engine "node" .* Expected version ")\D*(\d+)/g,
+  go: /requires go >= (1\.\d+)/g,
+  java: /(?:release version|invalid (?:target|source) release:) (\d+)/g,
+  ruby: /(?:requires ruby version >=|Gemfile specified) (\d\.\d)/gi,
+};
+
+const byVersion = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
+
+/** Says how to get the version of a language that a build's output asks for. */
+export function versionRemedy(output: string): string | undefined {
+  // pip also lists the releases that it passed over when it fails for another reason.
+  const pinned = /No matching distribution found for \S+?==(\S+)/.exec(output)?.[1];
+  const own = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
+  for (const [tool, pattern] of Object.entries(NEEDS_VERSION)) {
+    const versions = [...(own ?? (pinned ? '' : output)).matchAll(pattern)].map(([, one = '']) => one);
+    const version = versions.toSorted(byVersion).at(-1);
+    if (version === undefined) continue;
+    return (
+      `It needs ${tool} ${version}. In a Dockerfile, change FROM. Without one, write ${tool} = "${version}" under ` +
+      `[tools] of the recipe, and add "${tool}" to tools = […] below target in the binding.`
+    );
+  }
+  return undefined;
+}
