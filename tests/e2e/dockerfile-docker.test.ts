@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, statfs, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { docker, enterComposeHost, hostFile, restartEngine } from './lib/compose-host.ts';
@@ -11,6 +11,7 @@ const skip = await enterComposeHost();
 
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "ghostlight"
+defaults = "2027"
 health = { kind = "http", path = "/version" }
 [service]
 image = { dockerfile = "Dockerfile", args = { PRICE = "$5", BUILDKIT_INLINE_CACHE = "1" } }
@@ -32,7 +33,7 @@ COPY <<EOF price
 FROM $PRICE
 EOF
 RUN --mount=type=secret,id=token,mode=0444 wc -c </run/secrets/token >length
-COPY version .
+COPY --link version .
 COPY . all
 RUN ls -A all | xargs >list && cat all/.git/refs/heads/* >commit
 ${SERVE}`;
@@ -151,6 +152,30 @@ test('base images come with the machine’s login, and the grants hold', { skip 
   assert.match((await refused(`${fetching}\n`)).reason, /exit code: 8.*no network/);
   await grant(`${OPEN}\nmemory_bytes = 200_000_000`);
   assert.match((await refused(fetching)).reason, /code: 7.*classic builder ran.*limit of memory/);
+});
+
+test('a recipe without the set of defaults gets .git only by name', { skip }, async (t) => {
+  const { ask, admitted } = await service(t);
+  const copying = (what: string): string => `FROM busybox\nWORKDIR /site\nCOPY ${what} ./\nRUN ls -A >list\n${SERVE}`;
+  const recipe = RECIPE.replace('defaults = "2027"', '');
+  await admitted({ 'deployment/idunn/recipe.toml': recipe, Dockerfile: copying('.'), version: 'one' });
+  assert.doesNotMatch(await ask('list'), /git/);
+  await admitted({ Dockerfile: copying('version .git/HEAD') });
+  assert.match(await ask('HEAD'), /^ref: /);
+});
+
+test('a build that fills the engine’s disk gives the room back', { skip }, async (t) => {
+  const disk = hostFile('small');
+  await mkdir(disk);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=300m', 'tmpfs', disk]);
+  await configure(t, 'daemon.json', { 'data-root': disk });
+  await restartEngine();
+  const { refused } = await service(t);
+  const growing = 'while head -c 5000000 /dev/zero >>more; do sleep 0.2; done';
+  const failure = await refused(`FROM busybox\nRUN head -c 100000000 /dev/zero >first\nRUN ${growing}\n`);
+  assert.match(failure.reason, /running out of space/);
+  const { bavail, blocks } = await statfs(disk);
+  assert.ok(bavail / blocks > 0.9, await docker('system', 'df', '-v'));
 });
 
 test('both builders work under userns-remap', { skip }, async (t) => {

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -8,6 +9,7 @@ import { IMAGE_FILES } from '../declared/files.ts';
 import type { Facts } from '../facts.ts';
 
 const ANSWER_MS = 5_000;
+const ALL_IDS = String(2 ** 32 - 1);
 
 /** Asks the fleet's container engine, if the repository has files that need one. */
 export async function readEngine(
@@ -21,8 +23,7 @@ export async function readEngine(
   const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
   const ping = (await ask(socket, '/_ping'))?.resume();
   if (ping?.statusCode !== 200) return { engine: { socket, answers: false } };
-  // Under Podman, Idunn gives each service a range of ids itself.
-  const mapsIds = 'libpod-api-version' in ping.headers || (await dockerMapsIds(socket));
+  const mapsIds = mapsIdsOf(await readInfo(socket), await ownIds());
   return { engine: { socket, answers: true, ...(mapsIds !== undefined && { mapsIds }) } };
 }
 
@@ -32,10 +33,34 @@ const ask = (socketPath: string, path: string): Promise<IncomingMessage | null> 
     get(options, resolve).on('error', () => resolve(null));
   });
 
-async function dockerMapsIds(socket: string): Promise<boolean | undefined> {
+interface EngineInfo {
+  readonly SecurityOptions?: readonly string[] | null;
+  /** Only Podman has these two. */
+  readonly Rootless?: boolean;
+  readonly BuildahVersion?: string;
+}
+
+async function readInfo(socket: string): Promise<EngineInfo | null> {
   const answer = await ask(socket, '/info');
-  const info = (answer && (await json(answer).catch(() => null))) as { SecurityOptions?: readonly string[] } | null;
-  return info?.SecurityOptions?.some((option) => option === 'name=userns' || option === 'name=rootless');
+  const info = answer && (await json(answer).catch(() => null));
+  return answer?.statusCode === 200 ? (info as EngineInfo | null) : null;
+}
+
+/** The ids that this process may give away. A machine that is a container itself has only some. */
+type OwnIds = 'none' | 'some' | 'all';
+
+async function ownIds(): Promise<OwnIds> {
+  if (process.geteuid?.() !== 0) return 'none';
+  return (await readFile('/proc/self/uid_map', 'utf8').catch(() => '')).includes(ALL_IDS) ? 'all' : 'some';
+}
+
+/** `undefined` if only the daemon can tell. */
+export function mapsIdsOf(info: EngineInfo | null, ids: OwnIds): boolean | undefined {
+  if (info?.Rootless || info?.SecurityOptions?.includes('name=rootless')) return true;
+  if (info === null || ids === 'none') return undefined;
+  // Under Podman, Idunn gives each service a range of ids itself.
+  if (info.BuildahVersion !== undefined) return ids === 'all' || undefined;
+  return info.SecurityOptions?.includes('name=userns') ?? false;
 }
 
 /** Empty if the file is missing or invalid. The daemon reports that. */

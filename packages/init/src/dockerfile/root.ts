@@ -31,9 +31,9 @@ export function rootFindings(
   if (engine?.mapsIds)
     return { guesses: [declaredFact('it starts as root, of its container only', because)], doubts: [] };
   const isKnown = engine?.mapsIds === false;
-  const lack = isKnown ? 'this Docker maps no ids' : 'no engine has said that it maps ids';
+  const lack = isKnown ? 'this Docker maps no ids' : 'the engine may be unable to map ids';
   const remedy =
-    `Deploy it with idunn up ${target} --allow-root. As with docker run, its root is then the machine’s root.\n` +
+    `Under a root daemon, deploy it with idunn up ${target} --allow-root. As with docker run, its root is then the machine’s root.\n` +
     'With Podman or Docker’s userns-remap, it needs no such grant.';
   const what = `${because}, which needs root, and ${lack}`;
   return { guesses: [], doubts: [{ what, remedy, ...(isKnown && { isBlocking: true }) }] };

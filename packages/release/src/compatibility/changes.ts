@@ -76,8 +76,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'rehearsal.network = true allows that in its rehearsal, and ends its replays.',
     serverChange(binding),
     Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
-      'Its Dockerfile gets .git, unless .dockerignore names it. If the image serves its files, ignore .git. ' +
-        'On Docker it is built by BuildKit where the binding allows, and then only up --no-cache renews base images.',
+      'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
 };
 

@@ -40,6 +40,8 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
   const { dockerfile: file, context, stage, args } = asked;
   const users = binding.workload.container_root && ({ hasOwnUsers: true } as const);
   const root = mayBeRoot(binding) && ({ mayBeRoot: true } as const);
+  // An older recipe may serve all that it copies, and may rely on a pull in every build.
+  const rules = recipe.defaults && ({ followsDocker: true } as const);
   const step: PlannedStep = {
     id: DOCKERFILE,
     stage: 'build',
@@ -48,7 +50,16 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
     cwd: '.',
     timeoutMs: asked.timeout_ms,
     outputLimitBytes: asked.output_limit_bytes,
-    dockerfile: { file, context, ...(stage === undefined ? {} : { stage }), args, ...users, ...root, archive: ARCHIVE },
+    dockerfile: {
+      file,
+      context,
+      ...(stage === undefined ? {} : { stage }),
+      args,
+      ...users,
+      ...root,
+      ...rules,
+      archive: ARCHIVE,
+    },
   };
   return { runners: { ...build.runners, [DOCKERFILE]: grantOf(binding) }, steps: [...build.steps, step], artifacts };
 }

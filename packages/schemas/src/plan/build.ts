@@ -92,6 +92,8 @@ export const dockerfileBuild = z.object({
   args: z.record(z.string(), z.string()),
   /** The image will run as its own users, where the engine allows that. */
   hasOwnUsers: z.exactOptional(z.literal(true)),
+  /** As in `docker build`, `COPY . .` gets `.git`, and BuildKit takes the base images that the engine has. */
+  followsDocker: z.exactOptional(z.literal(true)),
   /** Its root may be the machine's. */
   mayBeRoot: z.exactOptional(z.literal(true)),
   /** Where the image is saved. */

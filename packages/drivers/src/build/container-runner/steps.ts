@@ -44,13 +44,23 @@ export class StepContainers implements Confinement<ContainerGrant | DockerfileGr
     const engine = new ContainerEngine(await this.#options.socket());
     await this.removeLeftovers();
     if (grant.kind === 'container') return this.#startProgram({ ...context, grant }, engine);
-    const { stages, uid, timers, login, sharedBuilder } = this.#options;
+    const { stages, uid, clock, timers, login, sharedBuilder } = this.#options;
     const { requestId } = context.request;
     this.#running.add(requestId);
     const labels = { [LABELS.stages]: stages, [LABELS.run]: requestId };
     return startBuild(
       { ...context, grant },
-      { engine, stages, uid, timers, login, sharedBuilder, labels, ended: () => this.#running.delete(requestId) },
+      {
+        engine,
+        stages,
+        uid,
+        clock,
+        timers,
+        login,
+        sharedBuilder,
+        labels,
+        ended: () => this.#running.delete(requestId),
+      },
     );
   }
 

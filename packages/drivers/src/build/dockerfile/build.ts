@@ -1,5 +1,5 @@
 import { PassThrough } from 'node:stream';
-import { messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import type { DockerfileGrant } from '@idunn/release';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
@@ -8,6 +8,7 @@ import type { StartedStep, StepContext } from '../runner/confinement.ts';
 import { startAnchor } from './anchor.ts';
 import { type Anchoring, buildAnchored } from './anchored-build.ts';
 import { type Builder, beyondBuildKit, type SharedBuilder, wayToBuildKit } from './builder.ts';
+import { pruneCacheSince } from './buildkit/cache.ts';
 import { buildInSession } from './buildkit/session.ts';
 import { asClone } from './clone.ts';
 import type { Built } from './engine-build.ts';
@@ -17,6 +18,7 @@ import { pruneLayers, sealImage } from './seal-image.ts';
 export interface BuildSurroundings extends BuildMachine {
   readonly sharedBuilder?: SharedBuilder | undefined;
   readonly uid: number;
+  readonly clock: Clock;
   readonly timers: Timers;
   /** The labels by which the next daemon finds the build's containers. */
   readonly labels: Readonly<Record<string, string>>;
@@ -31,7 +33,7 @@ const WIND_DOWN_MS = 10_000;
 
 /** Builds a Dockerfile as a step whose output is the image's archive. */
 export async function startBuild(site: RunContext, surroundings: BuildSurroundings): Promise<Outcome<StartedStep>> {
-  const { engine, uid, timers, labels, ended } = surroundings;
+  const { engine, uid, clock, timers, labels, ended } = surroundings;
   const { request, grant, paths } = site;
   const { network, limits } = grant;
   const name = `idunn-${request.requestId}`;
@@ -64,6 +66,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
   const anchoring = pid && { network, limits, isPodman, anchor: { name, pid: pid.value } };
   const [over, stdout] = [new AbortController(), new PassThrough()];
   const write = (text: string): void => void stdout.write(text);
+  const begunMs = clock.wallMs();
   const done = build({ ...site, signal: over.signal }, surroundings, prepared.value, anchoring, write);
   // If the connection closes while a command writes, Podman can hang and keep the build's containers forever. So kill
   // the command first by removing the helper container, and let Podman fail the build itself.
@@ -85,7 +88,10 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
       stdout.end();
       const removed = await remove();
       // The layers of the steps that did finish would otherwise keep a disk full.
-      if (backgroundWork.getStore()?.lacksDisk()) await pruneLayers(engine, prepared.value.owner, []);
+      if (backgroundWork.getStore()?.lacksDisk()) {
+        await pruneLayers(engine, prepared.value.owner, []);
+        if (builder === 'buildkit') await pruneCacheSince(engine.socket, begunMs, timers);
+      }
       const failure = outcome.ok
         ? null
         : noteOf(site.redact(outcome.refusal.reason), grant, builder, egress?.refused() ?? null);

@@ -35,6 +35,12 @@ export function factsOf(text: string, stage: string | undefined, args: ReadonlyM
   return { images, reads: isOpen || reads.some((one) => /[$"'\\]/.test(one)) ? null : reads };
 }
 
+/** The paths of its context that it reads, and that name a `.git` outright. */
+export const gitPathsOf = ({ stages }: Dockerfile): readonly string[] =>
+  stages
+    .flatMap(({ instructions }) => instructions.flatMap(readsOf))
+    .filter((path) => path.split('/').includes('.git'));
+
 function readsOf({ keyword, flags, text }: Instruction): readonly string[] {
   if (keyword === 'COPY' || keyword === 'ADD') {
     return flags.some(({ name }) => name === 'from') ? [] : (jsonWords(text) ?? text.trim().split(/\s+/)).slice(0, -1);

@@ -10,6 +10,8 @@ export interface PreviewRules {
 
 interface FlagContext {
   readonly preview?: PreviewRules;
+  /** Whether the builder gets the flag `--link`. */
+  readonly keepsLinks?: boolean;
   readonly variables: Variables;
   /** Translates the value of a `from` flag into the container engine's name for it. */
   readonly source: (written: string) => string;
@@ -56,6 +58,7 @@ const PLAIN = /^[\w@%+:./*?~=-]*$/;
 export function flagsOf({ keyword, flags, text, line }: Instruction, context: FlagContext): readonly string[] {
   if (/^[^!-~]*--/.test(text)) throw new DockerfileFault(line, `${keyword} has a flag that cannot be read`);
   return flags.flatMap(({ name, value }) => {
+    if (name === 'link' && context.keepsLinks && ['', 'true'].includes(value)) return '--link';
     if (DROPPED.includes(name)) return [];
     if (keyword === 'COPY' && name === 'from') return `--from=${context.source(value)}`;
     if (keyword === 'RUN' && name === 'mount') return mountOf(value, line, context);

@@ -10,7 +10,7 @@ import { type BaseImage, grantedImages, obtainBase, obtainFrontend, type Pulling
 import { type Builder, type BuildOrder, builderFor, networkOf, preferredBuilder } from './builder.ts';
 import type { ContextUse } from './clone.ts';
 import { ignoringOf, inTree, textInTree } from './context.ts';
-import { factsOf } from './facts.ts';
+import { factsOf, gitPathsOf } from './facts.ts';
 import { NeedsNetwork } from './flags.ts';
 import { BUILD_LABEL, builtName, layerKey, layerOwner, shortHash, wasBuiltWith } from './layers.ts';
 import { rewrite } from './rewrite.ts';
@@ -83,9 +83,10 @@ async function prepare(
   const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
   const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history };
   // Every later plan repeats the last `--no-cache`, and only the first of them looks for newer images.
-  const isCleared = request.cacheClearedBy !== undefined && !(await wasBuiltWith(engine, owner, history));
+  const [clearedBy] = request.cacheClearedBy?.split('+') ?? [];
+  const isCleared = Boolean(clearedBy) && !(await wasBuiltWith(engine, owner, history));
   const pulling: Pulling = {
-    looksForNewer: preferred !== 'buildkit' || isCleared,
+    looksForNewer: preferred !== 'buildkit' || !build.followsDocker || isCleared,
     // I11: the operator's logins are not for a branch or a tenant.
     login: (!isPreview && request.tenant === undefined && login) || (async () => null),
     signal: AbortSignal.any([signal, AbortSignal.timeout(request.step.timeoutMs)]),
@@ -121,6 +122,7 @@ async function prepare(
     hasHostNetwork,
     builder: preferred,
     frontend,
+    keepsLinks: build.followsDocker === true && preferred === 'buildkit' && !isOldDocker,
     hasHeredocs: preferred === 'buildkit' && (frontend !== null || !isOldDocker),
     ...preview,
   });
@@ -132,6 +134,7 @@ async function prepare(
   if (!rules.ok) return rules;
   // The engines give a proxy's address to every command, without an ARG.
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
+  const facts = factsOf(source, build.stage, args);
   return ok({
     builder: builder.value,
     order: {
@@ -145,7 +148,11 @@ async function prepare(
       secrets: rewritten.secrets,
       network: networkOf(grant, security !== null && security.value.remap !== null),
     },
-    use: { context: build.context, dockerfile: build.file, facts: factsOf(source, build.stage, args) },
+    use: {
+      context: build.context,
+      dockerfile: build.file,
+      facts: build.followsDocker ? facts : { ...facts, reads: gitPathsOf(dockerfile) },
+    },
     isOldDocker,
     owner,
     images: [...new Set([...[...images.values()].map(({ pinned }) => pinned), ...(frontend ? [frontend] : [])])],

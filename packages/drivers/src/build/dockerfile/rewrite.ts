@@ -30,6 +30,7 @@ export interface RewriteContext {
   readonly builder: Builder;
   /** The pinned image with which BuildKit reads the file. */
   readonly frontend?: string | null;
+  readonly keepsLinks?: boolean;
   /** Whether the builder can `COPY` a here-document. */
   readonly hasHeredocs?: boolean;
   readonly preview?: PreviewRules;

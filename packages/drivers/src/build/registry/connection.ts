@@ -35,6 +35,8 @@ export interface RegistryAccess {
   readonly pair?: string;
   /** Whether the container engine reaches this mirror without TLS. */
   readonly plain?: 'always' | 'allowed' | 'never';
+  /** The path of a mirror's API, if that is not `/v2`. */
+  readonly apiPath?: string;
   readonly signal: AbortSignal;
 }
 
@@ -45,9 +47,18 @@ function unreadable(error: unknown): never {
 export type RegistryConnection = ReturnType<typeof connect>;
 
 /** Requests about one repository, with its login and its redirects. Only the registry's own origin gets the login. */
-export function connect({ repository, access, settings, dockerConfig, pair, plain = 'never', signal }: RegistryAccess) {
+export function connect({
+  repository,
+  access,
+  settings,
+  dockerConfig,
+  pair,
+  plain = 'never',
+  apiPath = '/v2',
+  signal,
+}: RegistryAccess) {
   const [host, name] = [apiHost(repository), repository.slice(repository.indexOf('/') + 1)];
-  const base = new URL(`${plain === 'always' ? 'http' : 'https'}://${host}/v2/${name}/`);
+  const base = new URL(`${plain === 'always' ? 'http' : 'https'}://${host}${apiPath}/${name}/`);
   const mayBePlain = (url: URL): boolean =>
     (plain !== 'never' && url.host === host) ||
     LOOPBACK.test(url.hostname) ||

@@ -10,10 +10,10 @@ import { digestBytes, ok } from '@idunn/kernel';
 import { mirrorsIn, throughMirrors } from './mirrors.ts';
 
 test('Docker’s mirrors are for Docker Hub, and Podman’s for their longest prefix', () => {
-  const docker = { RegistryConfig: { Mirrors: ['https://a.test/', 'http://b.test:81/'] } };
+  const docker = { RegistryConfig: { Mirrors: ['https://a.test/', 'http://b.test:81/hub/'] } };
   assert.deepEqual(mirrorsIn(docker, 'docker.io/library/c'), [
     { repository: 'a.test/library/c', plain: 'never' },
-    { repository: 'b.test:81/library/c', plain: 'always' },
+    { repository: 'b.test:81/library/c', plain: 'always', apiPath: '/hub/v2' },
   ]);
   assert.deepEqual(mirrorsIn(docker, 'd.test/c'), []);
   const registries = {

@@ -1,5 +1,6 @@
 // Looks an image up where the machine's container engine would pull it.
-import { type Outcome, ok } from '@idunn/kernel';
+import { posix } from 'node:path';
+import { messageOf, type Outcome, ok, refused } from '@idunn/kernel';
 import type { ImageRepository } from '@idunn/release';
 import { z } from 'zod';
 import { call, textOf } from '../../runtime/containers/http.ts';
@@ -19,7 +20,7 @@ const podmanRegistry = podmanMirror.extend({
 /** By prefix. The key `search` has a list instead. */
 const podmanInfo = z.object({ registries: z.record(z.string(), podmanRegistry.nullable().catch(null)) });
 
-type RegistryMirror = Required<Pick<RegistryAccess, 'repository' | 'plain'>>;
+type RegistryMirror = Pick<RegistryAccess, 'repository' | 'plain' | 'apiPath'>;
 
 /** The mirrors of a repository in Docker's `/info` or Podman's `/libpod/info`, in the engine's order. */
 export function mirrorsIn(info: unknown, repository: string): readonly RegistryMirror[] {
@@ -39,9 +40,10 @@ export function mirrorsIn(info: unknown, repository: string): readonly RegistryM
   const ofHub = (repository.startsWith(`${HUB}/`) && dockerInfo.safeParse(info).data?.RegistryConfig.Mirrors) || [];
   return ofHub
     .flatMap((text) => URL.parse(text) ?? [])
-    .map(({ host, protocol }) => ({
+    .map(({ host, protocol, pathname }) => ({
       repository: host + repository.slice(HUB.length),
       plain: protocol === 'http:' ? 'always' : 'never',
+      ...(pathname !== '/' && { apiPath: posix.join(pathname, 'v2') }),
     }));
 }
 
@@ -64,15 +66,31 @@ export async function throughMirrors(
 ): Promise<ImageRepository> {
   const soon = (): AbortSignal => AbortSignal.any([access.signal, AbortSignal.timeout(ANSWER_MS)]);
   const mirrors = mirrorsIn(await engineInfo(socket, soon()), access.repository);
-  async function first<T>(read: (connection: RegistryConnection) => Promise<T>): Promise<Outcome<T> | null> {
+  async function first<T>(
+    ofMirror: (connection: RegistryConnection) => Promise<T>,
+    ofOrigin: () => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
+    let failures = '';
     for (const mirror of mirrors) {
-      const value = await read(connect({ ...access, ...mirror, signal: soon() })).catch(() => null);
-      if (value !== null) return ok(value);
+      try {
+        return ok(await ofMirror(connect({ ...access, ...mirror, signal: soon() })));
+      } catch (error) {
+        failures += ` The mirror ${mirror.repository} failed too: ${messageOf(error)}`;
+      }
     }
-    return null;
+    const found = await ofOrigin();
+    return found.ok ? found : refused({ ...found.refusal, reason: found.refusal.reason + failures });
   }
   return {
-    digestOf: async (tag) => (await first((mirror) => digestOfTag(mirror, tag))) ?? origin.digestOf(tag),
-    configOf: async (digest) => (await first((mirror) => configOfImage(mirror, digest))) ?? origin.configOf(digest),
+    digestOf: (tag) =>
+      first(
+        (mirror) => digestOfTag(mirror, tag),
+        () => origin.digestOf(tag),
+      ),
+    configOf: (digest) =>
+      first(
+        (mirror) => configOfImage(mirror, digest),
+        () => origin.configOf(digest),
+      ),
   };
 }

@@ -1,0 +1,23 @@
+import { json } from 'node:stream/consumers';
+import { pause, type Timers } from '@idunn/kernel';
+import { z } from 'zod';
+import { call, textOf } from '../../../runtime/containers/http.ts';
+
+/** BuildKit lets go of a cancelled build's records a moment later, and sends no event for that. */
+const WAITS_MS = [0, 500, 2_000, 5_000];
+
+const usageSchema = z.object({ BuildCache: z.array(z.object({ ID: z.string(), CreatedAt: z.string() })).nullish() });
+
+/** Removes what BuildKit has cached since then. Its records name no build, but it spares those that are in use. */
+export async function pruneCacheSince(socket: string, sinceMs: number, timers: Timers): Promise<void> {
+  for (const waitMs of WAITS_MS) {
+    await pause(timers, waitMs);
+    const listing = { method: 'GET', path: '/system/df', query: { type: 'build-cache' } } as const;
+    const usage = await call(socket, listing, async (answer) => usageSchema.parse(await json(answer)).BuildCache);
+    const made = ((usage.ok && usage.value) || []).filter(({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs);
+    if (made.length === 0) return;
+    // The engine takes one id, as a regular expression.
+    const filters = JSON.stringify({ id: [made.map(({ ID }) => ID).join('|')] });
+    await call(socket, { method: 'POST', path: '/build/prune', query: { all: 'true', filters } }, textOf);
+  }
+}
