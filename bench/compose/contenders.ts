@@ -1,11 +1,13 @@
-// The same app of one container, deployed by Compose and by Idunn.
+// The same app of one container, deployed by Compose, by Idunn as a project, and by Idunn after `init`.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { existsSync, globSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { SENTENCES } from '@idunn/client/words';
 import { freePorts } from '../../scripts/lib/fleet-files.mjs';
 import { docker } from '../../tests/e2e/lib/compose-host.ts';
-import { addProject } from '../../tests/e2e/lib/compose-project.ts';
+import { addProject, type Project } from '../../tests/e2e/lib/compose-project.ts';
 import type { Fleet, Scope } from '../../tests/e2e/lib/fleet.ts';
 import { until } from '../../tests/e2e/lib/until.ts';
 
@@ -26,6 +28,7 @@ const filesOf = (name: string, megabytes: number, port: number) => ({
   Dockerfile: `FROM busybox
 RUN echo ${name} >/name && dd if=/dev/urandom of=/ballast bs=1000000 count=${megabytes} iflag=fullblock
 COPY index.html /www/
+EXPOSE 80
 CMD ["sh", "-c", "date >>/data/starts && exec httpd -f -p 80 -h /www"]
 `,
   'compose.yaml': `services:
@@ -86,21 +89,51 @@ export async function byIdunn(scope: Scope, fleet: Fleet, megabytes: number): Pr
   };
   return async (line) => {
     const before = await blobs();
-    await project.commit({ 'index.html': line });
-    const begunMs = performance.now();
-    const { code, out, err } = await project.idunn('up', name, '--json');
-    assert.equal(code, 0, err + out);
-    await served(url, line);
-    const wholeMs = performance.now() - begunMs;
+    const times = await timedUp(project, url, line);
     const added = (await blobs()).filter((file) => !before.includes(file));
-    return { wholeMs, trialMs: trialMsIn(out), storedBytes: added.reduce((sum, file) => sum + statSync(file).size, 0) };
+    return { ...times, storedBytes: bytesOf(added) };
   };
+}
+
+/** With the files that `init` writes. */
+export async function byInit(scope: Scope, fleet: Fleet, megabytes: number): Promise<Deploy> {
+  const [name, port] = [`init-${megabytes}`, await freePort()];
+  const project = await addProject(fleet, name, filesOf(name, megabytes, port));
+  await project.must('init', '--target', name, '--port', String(port));
+  const binding = readFileSync(join(fleet.directory, `bindings/${name}.toml`), 'utf8');
+  scope.after(async () => {
+    await project.idunn('remove', name, '--confirm', name, '--no-backup');
+    // `init` has added these users to the machine.
+    const users = binding.match(/(?<=user = ")idunn-init-[^"]+/g) ?? [];
+    for (const user of users.toReversed()) spawnSync('userdel', [user]);
+  });
+  await project.commit({});
+  await project.must('up', name);
+  const files = () => globSync(join(fleet.work, 'releases/*/{image,image-layers/*}'));
+  return async (line) => {
+    const before = files();
+    const times = await timedUp(project, `http://127.0.0.1:${port}`, line);
+    const added = files().filter((file) => !before.includes(file) && statSync(file).nlink === 1);
+    return { ...times, storedBytes: bytesOf(added) };
+  };
+}
+
+const bytesOf = (files: readonly string[]): number => files.reduce((sum, file) => sum + statSync(file).size, 0);
+
+async function timedUp(project: Project, url: string, line: string): Promise<Omit<Deployment, 'storedBytes'>> {
+  await project.commit({ 'index.html': line });
+  const begunMs = performance.now();
+  const { code, out, err } = await project.idunn('up', project.name, '--json');
+  assert.equal(code, 0, err + out);
+  await served(url, line);
+  return { wholeMs: performance.now() - begunMs, trialMs: trialMsIn(out) };
 }
 
 interface Event {
   readonly event: string;
   readonly step?: string;
   readonly at: string;
+  readonly wait?: { readonly what: string } | null;
   readonly migration?: { readonly database?: { readonly untried?: string } };
 }
 
@@ -111,7 +144,9 @@ function trialMsIn(output: string): number {
     .split('\n')
     .map((line) => JSON.parse(line) as Event);
   assert.equal(events.at(-1)?.migration?.database?.untried, undefined, 'the deployment was not tried on a copy');
-  const begin = events.findIndex(({ step }) => step === 'trial');
+  const begin = events.findIndex(
+    ({ step, wait }) => step === 'trial' || SENTENCES.wait.rehearsal.test(wait?.what ?? ''),
+  );
   const [first, next] = [events[begin], events.slice(begin).find(({ event }) => event === 'phase')];
   assert.ok(first && next, `no trial in:\n${output}`);
   return Date.parse(next.at) - Date.parse(first.at);

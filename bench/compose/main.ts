@@ -9,11 +9,12 @@ import { composeFleet } from '../../tests/e2e/lib/compose-project.ts';
 import type { Scope } from '../../tests/e2e/lib/fleet.ts';
 import type { Figure, Outcome } from '../lib/benchmark.ts';
 import { summaries } from '../lib/result.ts';
-import { byCompose, byIdunn, type Deployment } from './contenders.ts';
+import { byCompose, byIdunn, byInit, type Deployment } from './contenders.ts';
 
 const isQuick = process.argv.includes('--quick');
 const isOwnEngine = process.env['IDUNN_BENCH_DOCKER'] !== '1';
 const [SIZES, ROUNDS] = isQuick ? [[2], 1] : [[5, 480], 5];
+const CONTENDERS = ['Compose', 'Idunn', 'Idunn after init'] as const;
 
 /** Lets the tests' helpers use the machine's engine and its client's settings. */
 async function useMachineEngine(scope: Scope): Promise<void> {
@@ -33,11 +34,15 @@ async function measure(scope: Scope): Promise<Outcome> {
   const figures: Figure[] = [];
   for (const size of SIZES) {
     console.error(`the first deployments, with ${size} MB`);
-    const contenders = { Compose: await byCompose(scope, fleet, size), Idunn: await byIdunn(scope, fleet, size) };
-    const done: Record<keyof typeof contenders, Deployment[]> = { Compose: [], Idunn: [] };
+    const contenders = {
+      Compose: await byCompose(scope, fleet, size),
+      Idunn: await byIdunn(scope, fleet, size),
+      'Idunn after init': await byInit(scope, fleet, size),
+    };
+    const done: Record<keyof typeof contenders, Deployment[]> = { Compose: [], Idunn: [], 'Idunn after init': [] };
     // Round 0 is not counted: it loads the code of the trial, and makes the first snapshot.
     for (let round = 0; round <= ROUNDS; round++) {
-      for (const who of ['Compose', 'Idunn'] as const) {
+      for (const who of CONTENDERS) {
         const deployment = await contenders[who](`${who} ${round}`);
         console.error(`${who}: ${Math.round(deployment.wholeMs)} ms`);
         if (round > 0) done[who].push(deployment);
@@ -45,14 +50,13 @@ async function measure(scope: Scope): Promise<Outcome> {
     }
     const figure = (name: string, of: keyof typeof done, unit: string, read: (one: Deployment) => number): void =>
       void figures.push({ name, of, unit, size, samples: done[of].map(read) });
-    for (const who of ['Compose', 'Idunn'] as const)
-      figure('build and switch', who, 'ms', (one) => one.wholeMs - one.trialMs);
-    for (const who of ['Compose', 'Idunn'] as const) figure('the whole command', who, 'ms', (one) => one.wholeMs);
-    figure('stored for one change', 'Idunn', 'kB', (one) => one.storedBytes / 1_000);
+    for (const who of CONTENDERS) figure('build and switch', who, 'ms', (one) => one.wholeMs - one.trialMs);
+    for (const who of CONTENDERS) figure('the whole command', who, 'ms', (one) => one.wholeMs);
+    for (const who of CONTENDERS.slice(1)) figure('stored for one change', who, 'kB', (one) => one.storedBytes / 1_000);
   }
   const driver = await docker('info', '--format', '{{.Driver}}');
-  const ratios = summaries(figures).flatMap(({ name, size, ratio }) =>
-    ratio === null ? [] : `${name} with ${size} MB: ${ratio}`,
+  const ratios = summaries(figures).flatMap(({ name, of, unit, size, ratio }) =>
+    ratio === null || unit !== 'ms' ? [] : `${of}, ${name} with ${size} MB: ${ratio}`,
   );
   return {
     figures,
@@ -62,7 +66,7 @@ async function measure(scope: Scope): Promise<Outcome> {
       Compose: await docker('compose', 'version', '--short'),
     },
     conditions: [
-      `Idunn ÷ Compose: ${ratios.join('; ')}.`,
+      `As multiples of Compose: ${ratios.join('; ')}.`,
       `${isOwnEngine ? 'The tests’ own' : 'The machine’s'} engine, with ${driver}.`,
     ],
   };

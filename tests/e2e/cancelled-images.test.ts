@@ -17,14 +17,15 @@ test('cancelled jobs of an image leave nothing behind in the daemon', { skip: NO
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[containers]\nsocket = "${socket}"\n`);
   await mkdir(join(fleet.repository, 'echo'));
   await makeImage(join(fleet.repository, 'echo'), {});
-  // The mode makes Idunn copy the file out of the engine's export.
+  // The mode makes Idunn copy the file into a permission layer.
   await addAttended(fleet, {
     target: 'echo',
     user: 'irc',
     files: {
       Dockerfile: 'FROM scratch\nCOPY root /\nCOPY --chmod=600 noise /\nUSER 1000\nCMD ["/bin/sh", "-c", "exit 3"]\n',
     },
-    service: 'image = { dockerfile = "echo/Dockerfile", context = "echo" }\nport = 80\nprotocol = "http"',
+    service:
+      'image = { dockerfile = "echo/Dockerfile", context = "echo", seal = "layers" }\nport = 80\nprotocol = "http"',
     health: 'kind = "http"\npath = "/"',
     binding: '[endpoint]\n[runner.dockerfile]\nkind = "dockerfile"\n',
   });
@@ -33,8 +34,9 @@ test('cancelled jobs of an image leave nothing behind in the daemon', { skip: NO
   const [daemon, jobs] = [await probe(fleet, await fleet.daemon()), jobsOf(fleet)];
   const trial = { ...jobs.trial, prepare: jobs.fetch.prepare };
 
-  for (const during of ['/build', '/export', '/get', '/images/load']) {
+  for (const during of ['/build', '/images/load']) {
     await t.test(`the engine’s ${during}`, (inner) => sweep(inner, [daemon], { ...trial, during }));
   }
+  await t.test('a whole build', (inner) => sweep(inner, [daemon], trial));
   await t.test('a trial in a container', (inner) => sweep(inner, [daemon], jobs.trial));
 });

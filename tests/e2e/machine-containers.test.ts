@@ -23,7 +23,7 @@ const dockerfile = (version: string): string =>
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "echo"
 [service]
-image = { dockerfile = "echo/Dockerfile", context = "echo" }
+image = { dockerfile = "echo/Dockerfile", context = "echo", seal = "layers" }
 port = 80
 protocol = "http"
 [health]

@@ -116,7 +116,7 @@ export { pushPackage, type TransferProgress } from './package/transfer.ts';
 export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
-export { isBuiltImage } from './plan/dockerfile.ts';
+export { isBuiltImage, layersArtifact } from './plan/dockerfile.ts';
 export { driverNamesOf, routeDriverOf } from './plan/driver-names.ts';
 export { errorPagesIn } from './plan/error-pages.ts';
 export {
@@ -160,6 +160,7 @@ export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploaded
 export { hostsOverlap } from './project/ports.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
+export { IMAGE_LAYERS } from './recipe/schema.ts';
 export type { RootFolders } from './roots/folders.ts';
 export { resolveTime } from './schedule/due-time.ts';
 export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';

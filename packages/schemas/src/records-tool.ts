@@ -119,6 +119,8 @@ export interface FleetCheck {
   readonly elsewhere?: readonly string[];
   /** The targets whose live release has `[roots]`. Absent if the version would not find their files. */
   readonly inRoots?: readonly string[];
+  /** The targets whose live image is sealed by its layers. Absent if the version could not load it. */
+  readonly inLayers?: readonly string[];
 }
 
 /** A fleet that was restored from a bucket, and what is left to do. */

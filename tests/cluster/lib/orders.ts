@@ -8,7 +8,7 @@ const DOCKERFILE = `FROM node:26\nWORKDIR /app\nENV LISTEN=0.0.0.0\nCOPY . .\nCM
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "orders"
 [service]
-image = { dockerfile = "orders/Dockerfile", context = "orders" }
+image = { dockerfile = "orders/Dockerfile", context = "orders", seal = "layers" }
 port = 3000
 required_environment = ["DATABASE_URL"]
 protocol = "http"

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import type { Scope } from './fleet.ts';
 import { until } from './until.ts';
@@ -51,4 +52,17 @@ export async function startDocker(scope: Pick<Scope, 'after'>, remap?: number): 
   );
   if (daemon.exitCode !== null) throw new Error(`dockerd ended with ${daemon.exitCode}: ${log}`);
   return { socket };
+}
+
+/** Deletes the stopped containers, the build cache and every unused image, in Docker or Podman. */
+export async function pruneImages(socketPath: string): Promise<void> {
+  const all = new URLSearchParams({ filters: JSON.stringify({ dangling: ['false'] }) }).toString();
+  const ofDocker = ['containers/prune', 'build/prune?all=true', `images/prune?${all}`].map(
+    (route) => `/v1.41/${route}`,
+  );
+  // Each engine ignores the other's routes.
+  for (const path of [...ofDocker, '/v4.0.0/libpod/images/prune?all=true']) {
+    const [answer] = await once(request({ socketPath, path, method: 'POST', agent: false }).end(), 'response');
+    await (answer as IncomingMessage).toArray();
+  }
 }

@@ -1,7 +1,7 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { backupText, fileWritersText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
-import { projectOf, SERVER_NAMES, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
+import { IMAGE_LAYERS_PATH, projectOf, SERVER_NAMES, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
 import { warningLines } from '../follow/outcome.ts';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
@@ -155,8 +155,9 @@ export function prebuiltRows(
   { prebuilt, artifacts, source }: AnyPlanAnswer,
   shown: (digest: string) => string,
 ): [string, string][] {
-  return artifacts.flatMap(({ id, from }): [string, string][] => {
-    if (prebuilt === undefined || from !== undefined) return [];
+  return artifacts.flatMap(({ id, from, path }): [string, string][] => {
+    // A prebuilt image's archive comes with its layers.
+    if (prebuilt === undefined || from !== undefined || path === IMAGE_LAYERS_PATH) return [];
     const one = prebuilt.artifacts.find((brought) => brought.id === id);
     const build = source.authorization?.build ?? null;
     if (prebuilt.artifacts.length === 0 && build !== null) {

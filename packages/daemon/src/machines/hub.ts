@@ -1,7 +1,15 @@
 import { routeCapabilities } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { createHub, type MachineHub, type RemotePorts, remotePorts, unreadBy, type Welcome } from '@idunn/machine';
-import { featuresOfPlan, type OtherMachine, plannedSecrets } from '@idunn/release';
+import {
+  createHub,
+  type MachineHub,
+  type RemotePorts,
+  remotePorts,
+  SEALED_LAYERS,
+  unreadBy,
+  type Welcome,
+} from '@idunn/machine';
+import { featuresOfPlan, layersArtifact, type OtherMachine, plannedSecrets } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
@@ -106,6 +114,10 @@ export class RunningHub {
           return refused(refusal('agent-too-old', `Agent ${version} on ${name} does not read ${unread}.`));
         const tooOld = whyTooOld(name, caller.greeting(), featuresOfPlan(plan));
         if (tooOld !== null) return refused(tooOld);
+        if (layersArtifact(plan) !== undefined && !reads.includes(SEALED_LAYERS)) {
+          const remedy = 'Update the agent, or write seal = "archive" in service.image of the recipe.';
+          return refused(refusal('agent-too-old', `Agent ${version} on ${name} seals only whole images.`, { remedy }));
+        }
         // The agent checks that it can read every secret.
         const generated = await generateSecrets(this.#context, plan.target, plannedSecrets(plan));
         if (!generated.ok) return generated;

@@ -15,7 +15,7 @@ import {
   undoReturn,
 } from '@idunn/kernel';
 import { REGION_FORMAT } from '@idunn/region';
-import type { AnyPlan, Fleet } from '@idunn/release';
+import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';
@@ -41,12 +41,14 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     knowsRevocations: true,
     elsewhere: [],
     inRoots: [],
+    inLayers: [],
     regionFormat: REGION_FORMAT,
   } as const;
   if (storeFormat === null) return ok(check);
   const read = await readRecords(context, state, async (store) => ({
     ...(await targetsElsewhere(store, fleet)),
     inRoots: (await livePlans(store)).flatMap(({ target, roots }) => (roots === undefined ? [] : target)),
+    inLayers: (await livePlans(store)).flatMap((plan) => (layersArtifact(plan) === undefined ? [] : plan.target)),
   }));
   return read.ok ? ok({ ...check, ...read.value }) : read;
 }

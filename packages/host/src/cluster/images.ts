@@ -5,7 +5,9 @@ import type { ImageOrder, LayerFile, PushedImage } from '@idunn/drivers/registry
 import { type Digest, isDigest, type Outcome, ok, Turns } from '@idunn/kernel';
 import {
   type Directories,
+  IMAGE_LAYERS,
   inLocalContainer,
+  isBuiltImage,
   jsonOf,
   type LaunchContract,
   type OpenRegistry,
@@ -75,7 +77,8 @@ export class ClusterImages {
       const { target, artifacts } = sealed.value;
       const root = releaseDirectory(this.#options.host.directories.releases, release);
       const base = typeof program.image === 'string' ? program.image : { archive: join(root, program.image.artifact) };
-      const added = artifacts.filter(({ id }) => id !== packagedOf(program)?.artifact);
+      const ofImage = [packagedOf(program)?.artifact, ...(isBuiltImage(program) ? [IMAGE_LAYERS] : [])];
+      const added = artifacts.filter(({ id }) => !ofImage.includes(id));
       const files = added.flatMap((artifact) => filesOf(artifact, root));
       const known = typeof base === 'string' ? {} : await this.#layersOf(target);
       const pushed = await this.push({ name: target, base, files, known, signal, say });

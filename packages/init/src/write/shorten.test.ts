@@ -61,6 +61,11 @@ test('a default that the proposal lacks is turned off', () => {
   assert.deepEqual(service, { artifact: 'app', path: 'server.js', routed: false });
 });
 
+test('a short recipe seals its Dockerfile’s image by layers', () => {
+  const { service } = meaningOf(shortened('target = "shop"\n[service]\nimage = { dockerfile = "Dockerfile" }\n'));
+  assert.partialDeepStrictEqual(service, { image: { seal: 'layers' } });
+});
+
 test('a proposal for a file that names no defaults stays long', () => {
   assert.equal(shortened(RECIPE, RECIPE), RECIPE);
   assert.equal(shortened(RECIPE, shortened(RECIPE)), shortened(RECIPE));

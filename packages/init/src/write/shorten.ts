@@ -20,6 +20,10 @@ const AS_IF_LEFT_OUT: Readonly<Record<string, unknown>> = {
 
 const meaningOf = (sections: readonly TomlSection[]): FilledFile => withDefaults(parse(textOfSections(sections)));
 
+/** The defaults that would change how the service behaves. The form of an image's seal does not. */
+const unproposed = (sections: readonly TomlSection[]): FilledFile['implied'] =>
+  meaningOf(sections).implied.filter((path) => path.at(-1) !== 'seal');
+
 /**
  * A proposed recipe or binding with the same meaning, which names the set of defaults and leaves out what that implies.
  * It stays long if it is to be merged with an `existing` file without that set: a line may be missing there on purpose.
@@ -34,7 +38,7 @@ export function shortened(text: string, existing: string | null = null): string 
   if (valueAt(file, ['state', 'schema']) === `${String(file['target'])}/1`)
     sections = withKey(sections, 'state', 'schema', null, '');
   // Turn off what the proposal lacks, one at a time, because some defaults depend on earlier ones.
-  for (let [path] = meaningOf(sections).implied; path !== undefined; [path] = meaningOf(sections).implied) {
+  for (let [path] = unproposed(sections); path !== undefined; [path] = unproposed(sections)) {
     const key = String(path.at(-1));
     if (!(key in AS_IF_LEFT_OUT)) return text;
     sections = withKey(sections, path.slice(0, -1).join('.'), key, AS_IF_LEFT_OUT[key], '');

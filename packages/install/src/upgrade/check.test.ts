@@ -29,7 +29,7 @@ test('I13: the fleet does not go back to a version that would ignore a revocatio
     const context = {
       client,
       located: { directory: work },
-      directories: { releases: work },
+      directories: { releases: work, state: work },
     } as unknown as InstallContext;
     const checked = await checkMove(context, work, {
       to: { version: '0.1.0', build: 'old' },

@@ -82,6 +82,17 @@ async function lostInRoots(
   return own.ok ? (own.value.inRoots ?? []) : [];
 }
 
+/** The services whose image a version could not load again (I9). A fleet without images reads no records. */
+async function lostInLayers(
+  { located, directories }: InstallContext,
+  check: FleetCheck | null,
+): Promise<readonly string[]> {
+  const hasImages = ['images', 'cluster-images'].some((name) => existsSync(join(directories.state, name)));
+  if (check?.inLayers !== undefined || !hasImages) return [];
+  const own = await maintain(located.directory, 'check', null);
+  return own.ok ? (own.value.inLayers ?? []) : [];
+}
+
 /** Runs every check that can refuse a version change, before anything is stopped. */
 export async function checkMove(
   context: InstallContext,
@@ -117,6 +128,11 @@ export async function checkMove(
   if (inRoots.length > 0) {
     const remedy = 'Stay on this version. Or take [roots] out of each binding, and deploy it with idunn up.';
     return decline('no-way-back', `${nameOf(to)} would not find the files of: ${inRoots.join(', ')}.`, { remedy });
+  }
+  const inLayers = await lostInLayers(context, check);
+  if (inLayers.length > 0) {
+    const remedy = 'Stay on this version. Or take defaults and service.image.seal out of each recipe, and deploy it.';
+    return decline('no-way-back', `${nameOf(to)} could not load the images of: ${inLayers.join(', ')}.`, { remedy });
   }
   if (check?.unreadable === null) return answered({ check, lost: null });
   if (!back)

@@ -32,6 +32,7 @@ function* ofService({ service, health }: TomlTable): Defaults {
     yield [['artifact'], [{ id: 'app', path: '.', kind: 'directory' }]];
     yield [['service', 'artifact'], 'app'];
   }
+  if (tableOf(image)['dockerfile'] !== undefined) yield [['service', 'image', 'seal'], 'layers'];
   yield [['service', 'routed'], true];
   if (routed !== false) yield [['service', 'protocol'], 'http'];
   if (health === undefined) return;

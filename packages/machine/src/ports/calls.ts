@@ -124,6 +124,8 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
 
 /** An agent refuses a request with a field that it does not know, so it names this one in its greeting. */
 export const TIMED_REHEARSAL = 'field:workload.rehearse.timed';
+/** An agent names this in its greeting if it can seal and load an image by its layers. */
+export const SEALED_LAYERS = 'field:service.image.seal';
 
 /** Builds `Greeting.reads`: the supported schemas and fields, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {
@@ -131,5 +133,5 @@ export function readsOf(ports: AgentPorts): readonly string[] {
     if (port === 'agent') return true;
     return ports[port] !== undefined && (optional !== true || Reflect.get(ports[port], name) !== undefined);
   });
-  return [...SCHEMAS, TIMED_REHEARSAL, ...served.map(([method]) => method)];
+  return [...SCHEMAS, TIMED_REHEARSAL, SEALED_LAYERS, ...served.map(([method]) => method)];
 }

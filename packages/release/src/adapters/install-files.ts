@@ -7,6 +7,7 @@ import { projectOf } from '../model/project.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { podContractOf } from '../plan/managers/kubernetes.ts';
+import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { isErrno, unlessAbsent } from './files.ts';
@@ -44,6 +45,8 @@ export function filesByName({ artifacts }: Pick<SealedRelease, 'artifacts'>): Na
 export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'bytes'>>): boolean {
   if (ON_WINDOWS) return false;
   if (files.size >= SHARED_FROM.files) return true;
+  // Even a small layer is costly to take from the engine again.
+  if ([...files.keys()].some((name) => name.startsWith(`${IMAGE_LAYERS}/`))) return true;
   return [...files.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= SHARED_FROM.bytes;
 }
 

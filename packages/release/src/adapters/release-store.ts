@@ -4,12 +4,13 @@ import { canonicalJson, type Digest, digestBytes, isDigest, type Outcome, ok, re
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import { type AddedFiles, hasSharedDamage, type ReleaseCheck } from '../ports/release-port.ts';
-import type { ReleaseStorePort } from '../ports/stage-port.ts';
+import type { HeldFile, ReleaseStorePort } from '../ports/stage-port.ts';
 import { abridged } from '../seal/long-lists.ts';
 import { readReleaseRecord } from '../seal/record.ts';
 import { createLanes } from '../service/work.ts';
 import type { StagePaths } from '../source/stage-paths.ts';
 import { stagePaths } from '../source/stage-paths.ts';
+import { unreadAsFalse } from './artifact-files.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably, writeSmall } from './files.ts';
 import { fingerprintsIn } from './fingerprints.ts';
 import { copied, type EarlierRelease, filesByName, installFiles, isWorthSharing } from './install-files.ts';
@@ -89,6 +90,20 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
         if (link === undefined) digests.add(digest);
       }
       return digests;
+    },
+
+    async heldFiles(target, artifact) {
+      const [earlier, known] = [await earlierOf(target), await fingerprintsOf(target)];
+      if (earlier === null) return [];
+      const held: HeldFile[] = [];
+      for (const [name, file] of earlier.files) {
+        const place = join(earlier.root, name);
+        const found = name.startsWith(`${artifact}/`) ? await lstat(place).catch(absentAsNull) : null;
+        if (found?.isFile() !== true) continue;
+        const isIntact = known.proves(found, file) || (await known.reads(place, found, file).catch(unreadAsFalse));
+        if (isIntact) held.push({ file, place });
+      }
+      return held;
     },
 
     async install(release, provenance, stage, specs, { mayShare = false, treeOf, whenCopied, folder } = {}) {
@@ -223,12 +238,16 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     const found = await inspect(release.release);
     if (!found.ok) return found;
     const files = filesByName(release);
+    const earlier = await earlierOf(release.target);
     for (const { name } of found.value.damaged) {
       const [to, file] = [join(releaseDirectory(directory, release.release), name), files.get(name)];
       // On the release's disk but outside it, so a crash adds no file to it.
       const draft = `${releaseDirectory(directory, release.release)}.new`;
       await rm(draft, { force: true });
-      if (file === undefined || !(await copied(sourceOf(name), draft, file))) return changedInStage(sourceOf(name));
+      // The build leaves out the layers that the newest release holds.
+      const copies = async (from: string): Promise<boolean> => file !== undefined && copied(from, draft, file);
+      const isCopied = (await copies(sourceOf(name))) || (earlier !== null && (await copies(join(earlier.root, name))));
+      if (!isCopied) return changedInStage(sourceOf(name));
       await syncPath(draft);
       await chmod(dirname(to), 0o755);
       await rename(draft, to);

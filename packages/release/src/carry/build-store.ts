@@ -18,10 +18,11 @@ import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/fi
 import { PROVENANCE, recordIn, withAllFiles } from '../adapters/release-record.ts';
 import { releaseDirectory, releasesIn } from '../adapters/release-store.ts';
 import type { ArtifactSpec } from '../model/plan.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
+import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { jsonOf } from '../package/manifest.ts';
 import type { StageId } from '../ports/source-port.ts';
+import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 import { sealedArtifactSchema } from '../seal/record.ts';
 import { buildContent } from '../seal/seal.ts';
@@ -44,8 +45,14 @@ export interface CarriedBuilds {
   /**
    * Puts a build's artifacts where the plan's steps would have left them, and verifies every file against its digest.
    * Returns the digest of the provenance that came with the build, or `null` if the build is not here.
+   * An empty file stands for each of `heldLayers`.
    */
-  place(build: Digest, stage: StageId, specs: readonly ArtifactSpec[]): Promise<Outcome<Digest | null>>;
+  place(
+    build: Digest,
+    stage: StageId,
+    specs: readonly ArtifactSpec[],
+    heldLayers?: readonly ArtifactFile[],
+  ): Promise<Outcome<Digest | null>>;
 }
 
 /** Exports and imports builds between fleets, as bytes. */
@@ -153,7 +160,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
 
     directoryOf: async (build) => ((await exportedTarget(kept(build))) === null ? null : kept(build)),
 
-    async place(build, stage, specs) {
+    async place(build, stage, specs, heldLayers = []) {
       const source = (await ownRelease(releases, build)) ?? (await takenBuild(kept(build)));
       if (source === null) return ok(null);
       const { tree, inputs } = stagePaths(stages, stage);
@@ -165,8 +172,12 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
         const to = join(spec.from === undefined ? tree : inputs, spec.path);
         await removeTree(to);
         await mkdir(join(to, '..'), { recursive: true, mode: 0o700 });
-        const altered = await copyArtifact(join(source.bytes, artifact.id), to, artifact);
+        const isHeld = ({ path, digest }: ArtifactFile): boolean =>
+          spec.id === IMAGE_LAYERS && heldLayers.some((one) => one.path === path && one.digest === digest);
+        const files = artifact.files.filter((file) => !isHeld(file));
+        const altered = await copyArtifact(join(source.bytes, artifact.id), to, { ...artifact, files });
         if (altered !== null) return notAsSealed(altered);
+        for (const { path } of artifact.files.filter(isHeld)) await writeFile(join(to, path), '', { flag: 'wx' });
       }
       return ok(source.provenance);
     },

@@ -5,6 +5,7 @@ import type { ArtifactSpec } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
+import { layersArtifact } from './dockerfile.ts';
 
 /** Returns a refusal if the binding does not allow the supplied artifacts. Called before anything is fetched (F1). */
 export function whyNotAdmitted(
@@ -57,9 +58,9 @@ function prebuiltIn(earlier: AnyPlan | null, plan: AnyPlan): readonly PrebuiltAr
   return earlier !== null && subjectOf(earlier) === subjectOf(plan) ? (earlier.prebuilt?.artifacts ?? []) : [];
 }
 
-/** A sealed interpreter stays a pinned input. */
-export const toBring = ({ artifacts }: AnyPlan): readonly ArtifactSpec[] =>
-  artifacts.filter(({ from }) => from === undefined);
+/** A sealed interpreter stays a pinned input, and an image's archive comes with its layers. */
+export const toBring = (plan: AnyPlan): readonly ArtifactSpec[] =>
+  plan.artifacts.filter((spec) => spec.from === undefined && spec !== layersArtifact(plan));
 
 /** The refusal of a plan that lacks prebuilt artifacts. Such a plan can be shown, and says where the state is. */
 export function whyIncomplete(plan: AnyPlan): Refusal | null {

@@ -11,6 +11,7 @@ import {
   recipe,
   valueOf,
 } from '../testing/documents.ts';
+import { toBring } from './choices.ts';
 import { compilePlan } from './compile.ts';
 
 const RECIPE = `schema = "idunn.recipe/v1"
@@ -36,8 +37,8 @@ const RUNNER = '[runner.dockerfile]\nkind = "dockerfile"\nregistries = ["docker.
 const GRANTED = docsExample('binding').replace(/^\[workload\]\n(?:[^[\n].*\n)*/m, '');
 const textOf = (lines: string): string => `${GRANTED}\n[workload]\ndriver = "container"\n${lines}`;
 
-function compiled(lines: string) {
-  const [bound, asked] = [binding(textOf(lines)), recipe(RECIPE)];
+function compiled(lines: string, text: string = RECIPE) {
+  const [bound, asked] = [binding(textOf(lines)), recipe(text)];
   const facts = factsFor(asked);
   return compilePlan({
     fleet: fleetOf(bound),
@@ -58,6 +59,15 @@ test('a Dockerfile is one step whose archive is the program, and its port is beh
   assert.deepEqual(launch.program, { kind: 'image', image: { artifact: artifacts[0]?.id } });
   assert.partialDeepStrictEqual(runners, { dockerfile: { registries: ['docker.io'], network: null } });
   assert.partialDeepStrictEqual(launch, { endpoint: { socket: true }, manager: { network: 'bridge', port: 3_000 } });
+});
+
+test('the layers are an artifact only if the recipe asks, and nobody has to bring them', () => {
+  const layered = valueOf(compiled(RUNNER, RECIPE.replace('stage = "run"', 'seal = "layers"')));
+  const lists = [valueOf(compiled(RUNNER)).artifacts, layered.artifacts, toBring(layered)];
+  assert.deepEqual(
+    lists.map((list) => list.map(({ id }) => id)),
+    [['image'], ['image', 'image-layers'], ['image']],
+  );
 });
 
 test('I11: the binding grants the build, and no limit is dropped without a word', () => {

@@ -1,3 +1,4 @@
+import { IMAGE_LAYERS_PATH } from '@idunn/schemas/traits';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../configuration/document.ts';
@@ -5,13 +6,18 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import type { ArtifactSpec, DockerfileGrant, PlannedStep, RunnerGrant } from '../model/plan.ts';
 import { type LaunchProgram, packagedOf } from '../model/program.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
+import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, IMAGE_LAYERS, type Recipe } from '../recipe/schema.ts';
 import { mayBeRoot } from './managers/container.ts';
 import { compileNetwork } from './runners.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
 
 /** Where the step leaves the image, in the staged tree. */
 const ARCHIVE = '.idunn-image.tar';
+const LAYERS: ArtifactSpec = { id: IMAGE_LAYERS, path: IMAGE_LAYERS_PATH, kind: 'directory' };
+
+/** The artifact with the layers of a built image; `undefined` if its archive holds them. */
+export const layersArtifact = ({ artifacts }: Pick<Build, 'artifacts'>): ArtifactSpec | undefined =>
+  artifacts.find(({ id, path }) => id === LAYERS.id && path === LAYERS.path);
 
 export const isBuiltImage = (program: LaunchProgram): boolean =>
   program.kind === 'image' && packagedOf(program)?.artifact === IMAGE_ARTIFACT;
@@ -31,11 +37,12 @@ interface Build {
   readonly artifacts: readonly ArtifactSpec[];
 }
 
-/** A Dockerfile adds one step after the recipe's own steps. Its output is the image archive. */
+/** A Dockerfile adds one step after the recipe's own steps. Its output is the image's archive and layers. */
 export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, isBuiltHere: boolean): Build {
   const asked = dockerfileOf(recipe);
   if (asked === undefined) return build;
-  const artifacts = [...build.artifacts, { id: IMAGE_ARTIFACT, path: ARCHIVE, kind: 'file' } as const];
+  const archive: ArtifactSpec = { id: IMAGE_ARTIFACT, path: ARCHIVE, kind: 'file' };
+  const artifacts = [...build.artifacts, archive, ...(asked.seal === 'layers' ? [LAYERS] : [])];
   if (!isBuiltHere) return { ...build, artifacts };
   const { dockerfile: file, context, stage, args } = asked;
   const users = binding.workload.container_root && ({ hasOwnUsers: true } as const);

@@ -24,6 +24,11 @@ export interface RunRequest {
   readonly changeOwner?: ChangeOwner | undefined;
   /** The step before it ran as the same user, and Idunn has added nothing to the tree since. */
   readonly ownsTree?: boolean | undefined;
+  /**
+   * Set if a Dockerfile's step leaves the image's layers in a directory of the tree, at `path`. `held` lists that
+   * directory's files in the target's newest release. The step may leave an empty file in place of one.
+   */
+  readonly layers?: { readonly path: string; readonly held: readonly string[] } | undefined;
   /** Set for the step of a Compose project. */
   readonly project?: ProjectStep | undefined;
 }

@@ -71,6 +71,13 @@ interface InstallOptions {
   readonly whenCopied?: () => Promise<unknown> | undefined;
 }
 
+/** A file of an installed release, which is as it was sealed. */
+export interface HeldFile {
+  readonly file: ArtifactFile;
+  /** Its absolute path. */
+  readonly place: string;
+}
+
 /** The sealed releases installed on this machine. */
 export interface ReleaseStorePort {
   /**
@@ -86,6 +93,8 @@ export interface ReleaseStorePort {
   ): Promise<Outcome<'installed'>>;
   /** The contents that `install` would not need from the stage, unless they are damaged. */
   shareable?(target: string): Promise<ReadonlySet<Digest>>;
+  /** The intact files of one artifact that `install` would not need from the stage. */
+  heldFiles?(target: string, artifact: string): Promise<readonly HeldFile[]>;
   /** Verifies every file against the completion record, and returns the record with all files (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
   /** See `ReleasePort.check`. */

@@ -2,7 +2,7 @@ import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { fieldName, type Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
-import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, programsAsked, type RecipeShape } from './schema.ts';
+import { DOCKERFILE, dockerfileOf, IMAGE_ARTIFACT, IMAGE_LAYERS, programsAsked, type RecipeShape } from './schema.ts';
 
 const OF_PACKAGED = ['artifact', 'path', 'interpreter', 'becomes', 'cwd'] as const;
 const TAKEN = [
@@ -50,7 +50,9 @@ export function checkImage(document: Document, recipe: Sections<RecipeShape>): r
   ) {
     not(['service', 'image'], `: no [[artifact]] of kind "file" has the id "${image.artifact}"`, 'undefined-reference');
   }
-  for (const [list, id] of dockerfileOf(recipe) === undefined ? [] : TAKEN) {
+  const built = dockerfileOf(recipe);
+  const taken = built?.seal === 'layers' ? [...TAKEN, ['artifact', IMAGE_LAYERS] as const] : TAKEN;
+  for (const [list, id] of built === undefined ? [] : taken) {
     const index = recipe[list]?.findIndex((one) => one.id === id) ?? -1;
     if (index !== -1) not([list, index, 'id'], `: the build of the Dockerfile has the id "${id}"`, 'duplicate-name');
   }

@@ -88,6 +88,8 @@ const writablePath = z
 export const DOCKERFILE = 'dockerfile';
 /** The artifact that the Dockerfile step produces. */
 export const IMAGE_ARTIFACT = 'image';
+/** The artifact that holds that image's layers, if they are sealed one by one. */
+export const IMAGE_LAYERS = 'image-layers';
 
 /** Both paths are relative to the root of the source tree. */
 const dockerfile = z.strictObject({
@@ -98,6 +100,8 @@ const dockerfile = z.strictObject({
   args: z.record(environmentName, word).default({}),
   /** The program cannot write to the image's directories. */
   read_only: z.boolean().default(false),
+  /** Released versions load only an `archive`, so only the set of defaults chooses `layers`. */
+  seal: z.enum(['archive', 'layers']).optional(),
   timeout_ms: durationMs(6 * HOUR_MS).default(1_800_000),
   output_limit_bytes: step.shape.output_limit_bytes,
 });

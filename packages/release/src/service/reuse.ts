@@ -7,6 +7,7 @@ import { differsOnlyInDomains } from '../plan/domains.ts';
 import { asksForRebuild, differsOnlyInVariables } from '../plan/same-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
+import { heldLayers } from './image-layers.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { stagedArtifacts } from './prebuilt.ts';
 
@@ -34,7 +35,8 @@ export async function reuseBuild(
 ): Promise<Outcome<Reuse>> {
   const place = async (build: Digest, note: Parameters<ReleaseProgress>[0]): Promise<Outcome<Reuse>> => {
     await ports.stages.spoil(stage);
-    const placed = await ports.builds.place(build, stage, stagedArtifacts(plan));
+    const held = (await heldLayers(ports.releases, plan)).map(({ file }) => file);
+    const placed = await ports.builds.place(build, stage, stagedArtifacts(plan), held);
     if (placed.ok && placed.value !== null) progress(note);
     return placed.ok ? ok({ carried: placed.value }) : placed;
   };

@@ -6,6 +6,7 @@ import type { AnyPlan } from '../model/site.ts';
 import { packageAltered } from '../package/manifest.ts';
 import { isPackagePlan } from '../package/source.ts';
 import { planDigest } from '../plan/compile.ts';
+import { layersArtifact } from '../plan/dockerfile.ts';
 import { hasSharedDamage, type ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { abridged } from '../seal/long-lists.ts';
@@ -13,6 +14,7 @@ import { signedProvenance } from '../seal/provenance.ts';
 import { buildDigest, sealRelease } from '../seal/seal.ts';
 import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import type { Collector } from './collect.ts';
+import { withHeldLayers } from './image-layers.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { placePrebuilt, stagedArtifacts } from './prebuilt.ts';
@@ -163,8 +165,9 @@ async function sealArtifacts(
 ): Promise<Outcome<SealedArtifact[]>> {
   const artifacts: SealedArtifact[] = [];
   for (const spec of stagedArtifacts(plan)) {
-    const artifact =
+    const staged =
       listed === undefined || spec.from === 'input' ? await ports.stages.artifact(stage, spec) : listed.artifact(spec);
+    const artifact = spec.id === layersArtifact(plan)?.id ? await withHeldLayers(ports.releases, plan, staged) : staged;
     if (!artifact.ok) return artifact;
     artifacts.push(artifact.value);
   }

@@ -9,6 +9,7 @@ import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { stageId } from '../source/stage-paths.ts';
 import type { Collector } from './collect.ts';
+import { layersRequest } from './image-layers.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 export interface StepsRun {
@@ -65,7 +66,8 @@ export async function runSteps(
           const project = projectStep(ports, plan, where);
           return ports.runner.run({ ...request, cacheClearedBy, project }, signal, say);
         }
-        const start = () => ports.runner.run({ ...request, ...ofPlan, ...ofTree }, signal, say);
+        const layers = step.dockerfile && { layers: await layersRequest(ports.releases, plan) };
+        const start = () => ports.runner.run({ ...request, ...ofPlan, ...ofTree, ...layers }, signal, say);
         const ran = await (ports.toolCaches?.lend(plan, where, start, step, say) ?? start());
         hasRun = true;
         files?.forgetNewest();

@@ -81,3 +81,6 @@ type OtherManager = Pick<SystemdSettings | ContainerContract | NomadContract | K
 export const projectOf = (
   launch: { readonly manager?: ProjectContract | OtherManager } | undefined,
 ): ProjectContract | null => (launch?.manager?.driver === 'compose' ? launch.manager : null);
+
+/** The path of the artifact that holds a built image's layers. */
+export const IMAGE_LAYERS_PATH = '.idunn-layers';

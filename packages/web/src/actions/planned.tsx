@@ -1,5 +1,6 @@
 import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
 import { isInStages } from '@idunn/client/words';
+import { IMAGE_LAYERS_PATH } from '@idunn/schemas/traits';
 import { useEffect, useState } from 'react';
 import { Link } from 'wouter';
 import { post, useAnswer } from '../api.ts';
@@ -118,7 +119,7 @@ export function Deploy({ action, onClose }: FormProps<ActionOf<'up'>>) {
       {needsFiles && (
         <div className="notice warn">
           This service takes prebuilt artifacts, which only the command can bring.
-          <Command text={`idunn up ${target} ${plan.artifacts.map(({ id }) => `--artifact ${id}=FILE`).join(' ')}`} />
+          <Command text={`idunn up ${target} ${artifactOptions(plan)}`} />
         </div>
       )}
       {plan?.steps.some(({ cache }) => cache !== undefined) && (
@@ -206,3 +207,7 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
     </Dialog>
   );
 }
+
+/** A prebuilt image's archive comes with its layers. */
+const artifactOptions = ({ artifacts }: AnyPlanAnswer): string =>
+  artifacts.flatMap(({ id, path }) => (path === IMAGE_LAYERS_PATH ? [] : `--artifact ${id}=FILE`)).join(' ');

@@ -108,7 +108,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
 
 async function build(
   { request, tree, paths, signal, redact }: RunContext,
-  { engine, labels, sharedBuilder }: BuildSurroundings,
+  { engine, sharedBuilder }: BuildSurroundings,
   { order, use, owner, isOldDocker }: PreparedBuild,
   anchoring: Anchoring | null,
   write: (text: string) => void,
@@ -122,7 +122,7 @@ async function build(
     refused(refusal('step-failed', `The build’s files cannot be prepared: ${messageOf(error)}`)),
   );
   if (!built.ok) return built;
-  return sealImage(engine, built.value, { request, tree, paths, signal, labels, owner, write });
+  return sealImage(engine, built.value, { request, tree, paths, signal, owner, write });
 }
 
 function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barred: string | null): string {

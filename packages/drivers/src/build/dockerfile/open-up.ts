@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
-import type { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
-import { type AddEntry, type TarHeader, tarEntries } from '@idunn/release/tar';
+import type { TarHeader } from '@idunn/release/tar';
 import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
+
+/** Raise it when a permission layer would come out differently. Builds reuse those of the same version. */
+export const RULES_VERSION = 1;
 
 const OF_THE_ENGINE = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
 const OF_THE_SYSTEM = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$)/;
@@ -12,7 +13,6 @@ const OF_A_SERVER = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty)
 const OF_PACKAGES = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
 /** A larger file is copied only if it could not be read otherwise. */
 const SMALL_BYTES = 16_384;
-const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
 
 /**
  * An image expects to run as root or as its `USER`, but Idunn runs it as the binding's user. Returns an entry that
@@ -40,21 +40,4 @@ export function homeOf(user: string, accounts: string): string | null {
   const rows = accounts.split('\n').map((line) => line.split(':'));
   const home = rows.find((row) => row[0] === name || row[2] === name)?.[5] ?? '';
   return /^\/(?!nonexistent$|dev\/)[\w./-]+$/.test(home) ? home : null;
-}
-
-/**
- * Reads an image's file system from a tar stream, and adds the entries that `openedEntry` changes. Returns the image's
- * `/etc/passwd`.
- */
-export async function addOpened(add: AddEntry, files: Readable, workingDirectory: string): Promise<string> {
-  let accounts = '';
-  for await (const entry of tarEntries(files)) {
-    const opened = openedEntry(entry.header, workingDirectory);
-    const { name, size } = entry.header;
-    if (posix.resolve('/', name) === '/etc/passwd' && opened === null && size <= ACCOUNTS_LIMIT_BYTES) {
-      accounts = (await buffer(entry)).toString();
-    } else if (opened?.type === 'file') await add(opened, entry);
-    else if (opened !== null) await add(opened);
-  }
-  return accounts;
 }

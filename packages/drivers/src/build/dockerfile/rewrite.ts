@@ -93,7 +93,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     if (context.builder !== 'buildkit') lines.push(...declarations);
     lines.push(...(context.preview?.variables ?? []).map((name) => `ARG ${name}`));
     for (const one of stage.instructions) {
-      // Drop the last stage's ONBUILD triggers. Only Idunn's own layer is built on that stage, and must not run them.
+      // Drop the last stage's ONBUILD triggers. Nothing is built on that stage.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {

@@ -1,27 +1,25 @@
 import { createWriteStream } from 'node:fs';
-import { rm, stat } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { type Outcome, ok } from '@idunn/kernel';
-import { fileChunks } from '@idunn/kernel/helper';
-import type { DockerfileGrant } from '@idunn/release';
+import { type Digest, digestBytes, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import type { DockerfileGrant, RunRequest } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
-import { confined } from '../../runtime/containers/confined.ts';
+import { BUILT, type BuiltArchive, MANIFEST } from '../../runtime/containers/archive.ts';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { machineIds, rootOf } from '../../runtime/containers/root.ts';
+import { blobName, readBlob } from '../../runtime/containers/store/blobs.ts';
+import { keepImage } from '../../runtime/containers/store/keep.ts';
 import type { StepContext } from '../runner/confinement.ts';
-import { addDockerfile } from './context.ts';
-import { type Built, engineBuild } from './engine-build.ts';
+import type { Built } from './engine-build.ts';
 import { BUILD_LABEL } from './layers.ts';
-import { addOpened, homeOf } from './open-up.ts';
+import { openedImage } from './opened-image.ts';
+import { type StagedImage, StagedLayers } from './staged-layers.ts';
 
-const LAYER = 'permissions.tar';
-/** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
-const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
+const WHOLE_IMAGE = 'saving the whole image; seal = "layers" in service.image would save only new layers\n';
 
 interface SealingContext extends Pick<StepContext<DockerfileGrant>, 'request' | 'tree' | 'paths' | 'signal'> {
-  /** The labels by which the next daemon finds the build's containers. */
-  readonly labels: Readonly<Record<string, string>>;
   /** The value of `BUILD_LABEL` on the target's layers. */
   readonly owner: string;
   readonly write: (text: string) => void;
@@ -33,86 +31,71 @@ export async function sealImage(
   built: Built,
   site: SealingContext,
 ): Promise<Outcome<unknown>> {
-  const { request, tree, paths, signal, labels, owner, write } = site;
-  write('saving the image\n');
-  const name = `idunn-${request.requestId}-files`;
-  const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
-  const security = hasOwnUsers && (await engine.knownSecurity());
-  if (security?.ok === false) return security;
-  const root = mayBeRoot ? 'unmapped' : 'mapped';
-  const asked = { target: name, root, user: request.serviceUser, startsAsRoot: true } as const;
-  // With its own users, an image needs no layer that opens its files to the service's.
-  const isAsMade = security !== undefined && rootOf(asked, security.value, machineIds()).ok;
-  const last = isAsMade ? ok(built) : await openUp(engine, built.id, { name, labels, directory: paths.root, signal });
-  if (!last.ok) return last;
-  const saved = await saveImage(engine, last.value.id, join(tree, request.step.dockerfile?.archive ?? ''), signal);
+  site.write(site.request.layers === undefined ? WHOLE_IMAGE : 'saving the image’s new layers\n');
+  // Podman's builder may answer with a short id.
+  const image = await engine.ensureImage(built.id, site.signal);
+  if (!image.ok) return image;
+  const saved = await saveImage(engine, `sha256:${image.value.Id.replace('sha256:', '')}`, site).catch(
+    (error: unknown) => refused(refusal('step-failed', `The image cannot be saved: ${messageOf(error)}.`)),
+  );
   // Layers that cannot be pruned now are pruned after the next build.
-  if (saved.ok) await pruneLayers(engine, owner, [built, last.value]);
+  if (saved.ok) await pruneLayers(engine, site.owner, [built]);
   return saved;
 }
 
-interface OpeningContext {
-  /** The name of the container used to export the image's files. It is never started. */
-  readonly name: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** A directory that no step can write to. */
-  readonly directory: string;
-  readonly signal: AbortSignal;
+async function saveImage(engine: ContainerEngine, id: Digest, site: SealingContext): Promise<Outcome<unknown>> {
+  const { request, tree, paths, signal, write } = site;
+  const { layers, step } = request;
+  if (step.dockerfile === undefined) throw new TypeError('a step without a Dockerfile');
+  const isAsMade = await keepsItsUsers(engine, request);
+  if (!isAsMade.ok) return isAsMade;
+  const archive = join(tree, step.dockerfile.archive);
+  const directory = layers === undefined ? join(paths.root, 'layers') : join(tree, layers.path);
+  // The repository may have a symlink at these paths.
+  for (const path of [archive, directory]) await removeTree(path);
+  await mkdir(directory, { mode: 0o700 });
+  const staged = new StagedLayers(directory, layers?.held ?? [], signal);
+  const kept = await keepImage(engine, staged, id, signal);
+  if (!kept.ok) return kept;
+  if (kept.value === 'saved') write('the engine exported every layer, because Idunn cannot read its files\n');
+  const made = await staged.image();
+  const image = isAsMade.value ? { ...made, spare: [] } : await openedImage(staged, made);
+  await writeArchive(archive, image, { id, hasLayers: layers === undefined }, signal);
+  await staged.retain(layers === undefined ? [] : [...image.layers, ...image.spare]);
+  return kept;
 }
 
-/** The image with one more layer, which lets the binding's user do what the image's own user could. */
-async function openUp(engine: ContainerEngine, id: string, site: OpeningContext): Promise<Outcome<Built>> {
-  const { name, labels, directory, signal } = site;
-  const image = await engine.ensureImage(id, signal);
-  if (!image.ok) return image;
-  const made = await engine.create(name, {
-    Image: id,
-    Entrypoint: ['never-started'],
-    Env: [],
-    User: '0:0',
-    Labels: labels,
-    Healthcheck: { Test: ['NONE'] },
-    HostConfig: confined({ network: 'none', mounts: [], devices: [], limits: {} }),
-  });
-  const layer = join(directory, LAYER);
-  const workingDirectory = (image.value.Config.WorkingDir ?? '').replace(/\/$/, '') || '/app';
-  let accounts = '';
-  const listed = made.ok
-    ? await engine.download(`/containers/${name}/export`, signal, (files) => {
-        const opened = tarOf(async (add) => {
-          accounts = await addOpened(add, files, workingDirectory);
-        });
-        return pipeline(opened, createWriteStream(layer, { mode: 0o600 }));
-      })
-    : made;
-  await engine.remove(name);
-  if (!listed.ok) return listed;
-  // The binding's user has no home in the image, and the build may have installed packages into that of its own user.
-  const { User, Env } = image.value.Config;
-  const home = homeOf(User ?? '', accounts);
-  const isUnset = (line: string): boolean => (Env ?? []).every((one) => one.split('=')[0] !== line.split('=')[0]);
-  const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
-  const context = tarOf(async (add) => {
-    await add({ name: LAYER, size: (await stat(layer)).size }, fileChunks(layer));
-    await addDockerfile(
-      add,
-      [`FROM ${id}`, `ADD ${LAYER} /`, ...variables.map((line) => `ENV ${line}`), ''].join('\n'),
-    );
-  });
-  return engineBuild(engine.socket, context, {}, signal, () => {});
+/** With its own users, an image needs no layer that opens its files to the service's. */
+async function keepsItsUsers(engine: ContainerEngine, request: RunRequest): Promise<Outcome<boolean>> {
+  const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
+  if (!hasOwnUsers) return ok(false);
+  const security = await engine.knownSecurity();
+  if (!security.ok) return security;
+  const root = mayBeRoot ? 'unmapped' : 'mapped';
+  const asRoot = { target: request.stage, root, user: request.serviceUser, startsAsRoot: true } as const;
+  return ok(rootOf(asRoot, security.value, machineIds()).ok);
 }
 
-/** Writes the image as an archive. Deletes the file first, because the repository may have a symlink at that path. */
-async function saveImage(
-  engine: ContainerEngine,
-  id: string,
+/** Writes the image as `docker save` does. The same image gives the same bytes. */
+function writeArchive(
   file: string,
+  { config, layers }: StagedImage,
+  built: Omit<BuiltArchive, 'sizes'>,
   signal: AbortSignal,
-): Promise<Outcome<unknown>> {
-  return engine.download(`/images/${id}/get`, signal, async (archive) => {
-    await rm(file, { force: true });
-    await pipeline(archive, createWriteStream(file, { flags: 'wx', mode: 0o644 }));
+): Promise<void> {
+  const manifest = { Config: blobName(digestBytes(config)), Layers: layers.map(({ digest }) => blobName(digest)) };
+  const blobs = new Map(layers.map((blob) => [blobName(blob.digest), blob]));
+  const sizes: BuiltArchive['sizes'] = { [manifest.Config]: config.length };
+  for (const [name, { bytes }] of blobs) sizes[name] = bytes;
+  const mtime = new Date(0);
+  const tar = tarOf(async (add) => {
+    await add({ name: MANIFEST, mtime }, JSON.stringify([manifest]));
+    await add({ name: BUILT, mtime }, JSON.stringify({ ...built, sizes }));
+    await add({ name: manifest.Config, mtime }, config);
+    if (!built.hasLayers) return;
+    for (const [name, blob] of blobs) await add({ name, mtime, size: blob.bytes }, readBlob(blob.file));
   });
+  return pipeline(tar, createWriteStream(file, { flags: 'wx', mode: 0o644 }), { signal });
 }
 
 /** Removes the target's layers that neither this build nor a release uses, also those of builds that never ended. */

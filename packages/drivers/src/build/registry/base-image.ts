@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { jsonOf, type OciDescriptor, ociManifest, PACKAGE_LIMITS, type RegistryPort } from '@idunn/release';
 import { z } from 'zod';
-import { imageConfigSchema } from '../../runtime/containers/model.ts';
+import { imageConfigSchema, OCI_LAYER } from '../../runtime/containers/model.ts';
 import { must, RegistryFault } from './fault.ts';
-import { OCI_LAYER } from './layer.ts';
 
 const GO_NAMES: Readonly<Record<string, string>> = { x64: 'amd64', ppc64: 'ppc64le' };
 /** This machine's architecture, as images and nodes name it. Artifacts that were built here may depend on it. */

@@ -8,8 +8,9 @@ import { test } from 'node:test';
 import { gunzipSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { digestBytes, ok } from '@idunn/kernel';
 import { descriptorOf, type RegistryPort } from '@idunn/release';
+import { OCI_LAYER } from '../../runtime/containers/model.ts';
 import { OWN_ARCHITECTURE, readBase } from './base-image.ts';
-import { OCI_LAYER, writeLayer } from './layer.ts';
+import { writeLayer } from './layer.ts';
 
 test('a layer is compressed once, however its bytes arrive', async () => {
   await using work = await mkdtempDisposable(join(tmpdir(), 'idunn-layer-'));

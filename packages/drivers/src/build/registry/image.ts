@@ -11,12 +11,11 @@ import {
   type RegistryPort,
 } from '@idunn/release';
 import { layersOf, readImageArchive } from '../../runtime/containers/archive.ts';
-import { type ContainerImage, imageConfigSchema } from '../../runtime/containers/model.ts';
+import { type ContainerImage, imageConfigSchema, OCI_CONFIG } from '../../runtime/containers/model.ts';
 import { documentOf, type ImageParts, OWN_ARCHITECTURE, readBase } from './base-image.ts';
 import { must, RegistryFault } from './fault.ts';
 import { type LayerFile, layerOf, writeLayer } from './layer.ts';
 
-const OCI_CONFIG = 'application/vnd.oci.image.config.v1+json';
 const MEGABYTE = 1_000_000;
 /** A transfer reports its progress after this many bytes. */
 const REPORT_BYTES = 20 * MEGABYTE;

@@ -9,8 +9,8 @@ import type { Digest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { OciDescriptor } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
+import { OCI_LAYER } from '../../runtime/containers/model.ts';
 
-export const OCI_LAYER = 'application/vnd.oci.image.layer.v1.tar';
 /** The first bytes of a layer that is compressed already, as Docker's containerd store saves it. */
 const COMPRESSIONS: Readonly<Record<string, string>> = { '1f8b08': 'gzip', '28b52f': 'zstd' };
 const MAGIC_BYTES = 3;

@@ -2,14 +2,13 @@
 import { join } from 'node:path';
 import type { Digest } from '@idunn/kernel';
 import { projectImagesDirectory } from '@idunn/release';
+import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import type { ComposeContext } from '../context.ts';
 
 type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 
 /** A tag has at most 128 characters. */
 const SERVICE_LIMIT = 120;
-
-export const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
 
 /** A part of an image's name cannot end with a dash. No fleet or target has `_` in its name. */
 const part = (name: string): string => name.replace(/-+$/, (dashes) => `_${dashes.length}`);

@@ -3,14 +3,15 @@ import { dirname, join } from 'node:path';
 import { type Digest, messageOf, type Outcome } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { releaseDirectory, writeDurably } from '@idunn/release';
+import { hexOf } from '../../runtime/containers/store/blobs.ts';
+import { keepImage } from '../../runtime/containers/store/keep.ts';
+import { ImageStore } from '../../runtime/containers/store/store.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { hasContainers, inspectImage, listImages, removeImage } from './engine.ts';
-import { keepImage } from './keep.ts';
 import { type ImageEntry, readImageList } from './list.ts';
-import { hexOf, imagePlaces, repositoryOf } from './names.ts';
+import { imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile, pulledNames } from './pull.ts';
-import { ImageStore } from './store.ts';
 
 /** How long the copy of one image may take. */
 const KEEP_MS = 3_600_000;

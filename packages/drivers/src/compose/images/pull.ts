@@ -3,12 +3,13 @@ import { type Digest, type Outcome, ok, parseJsonOrNull, refusal, refused } from
 import { imageName } from '@idunn/kernel/dockerfile';
 import { writeDurably } from '@idunn/release';
 import { z } from 'zod';
+import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import { makeDirectory, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { escaped } from '../model.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, listImages } from './engine.ts';
-import { hexOf, imagePlaces } from './names.ts';
+import { imagePlaces } from './names.ts';
 
 const HOUR_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = {

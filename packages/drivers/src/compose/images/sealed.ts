@@ -1,11 +1,11 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { ImageStore } from '../../runtime/containers/store/store.ts';
 import type { EnsureImages } from '../ports.ts';
 import type { ImageWork } from './call.ts';
 import { inspectImage, listImages, loadImage, tagImage } from './engine.ts';
 import { type ImageEntry, readImageList } from './list.ts';
 import { heldName, imagePlaces, repositoryOf } from './names.ts';
 import { pullImage } from './pull.ts';
-import { ImageStore } from './store.ts';
 
 export const ensureImages: EnsureImages = async (context, { target, release }, signal) => {
   const repository = repositoryOf(context, target);

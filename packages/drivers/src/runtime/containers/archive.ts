@@ -1,22 +1,34 @@
 import { createHash, type Hash } from 'node:crypto';
-import { posix } from 'node:path';
-import { pipeline, type Readable } from 'node:stream';
+import { dirname, join, posix } from 'node:path';
+import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
-import type { Digest } from '@idunn/kernel';
+import { type Digest, isDigest, parseJsonOrNull } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { type TarEntry, tarEntries, tarOf } from '@idunn/release/tar';
+import { IMAGE_LAYERS } from '@idunn/release';
+import { type TarEntry, type TarHeader, tarEntries } from '@idunn/release/tar';
 import { z } from 'zod';
 import { imageConfigSchema } from './model.ts';
+import { blobName, blobsIn, readBlob } from './store/blobs.ts';
 
 /** Limits on the JSON documents kept in memory while an archive is read: the size of one, and their number. */
 const DOCUMENT_LIMIT_BYTES = 1_048_576;
 const DOCUMENT_LIMIT = 256;
-const MANIFEST = 'manifest.json';
-/** The files that give an image names. */
-const NAMING = new Set([MANIFEST, 'repositories', 'index.json', 'oci-layout']);
+export const MANIFEST = 'manifest.json';
+/** Only an archive that Idunn built has this file. */
+export const BUILT = 'idunn.json';
 
-const manifestSchema = z.tuple([z.object({ Config: z.string(), Layers: z.array(z.string()) })]);
+const builtSchema = z.object({
+  /** The image that the engine built, before any permission layer. */
+  id: z.string().refine(isDigest),
+  /** The bytes of the configuration and of each layer, by name. */
+  sizes: z.record(z.string(), z.int()),
+  /** Otherwise they are in the release's artifact `IMAGE_LAYERS`. */
+  hasLayers: z.boolean(),
+});
+export type BuiltArchive = z.infer<typeof builtSchema>;
+
+export const manifestSchema = z.tuple([z.object({ Config: z.string(), Layers: z.array(z.string()) })]);
 const configSchema = z.object({
   architecture: z.string().optional(),
   config: imageConfigSchema.default({}),
@@ -30,6 +42,7 @@ export interface ImageArchive extends z.infer<typeof configSchema> {
   readonly manifest: z.infer<typeof manifestSchema>[0];
   /** The image's whole configuration. */
   readonly document: unknown;
+  readonly built: BuiltArchive | null;
 }
 
 /** Throws an error that describes the defect if the archive is invalid. */
@@ -48,29 +61,33 @@ export async function readImageArchive(file: string): Promise<ImageArchive> {
   };
   const [manifest] = read(MANIFEST, manifestSchema);
   const document = read(manifest.Config, z.unknown());
-  return { file, digest: `sha256:${hash.digest('hex')}`, manifest, document, ...read(manifest.Config, configSchema) };
+  const built = builtSchema.safeParse(parseJsonOrNull(documents.get(BUILT) ?? '')).data ?? null;
+  const digest: Digest = `sha256:${hash.digest('hex')}`;
+  return { file, digest, manifest, document, built, ...read(manifest.Config, configSchema) };
 }
 
-/** Streams the archive with `name` as its only tag. Its own tags could overwrite other images in the engine (I11). */
-export function renamed({ file, manifest }: ImageArchive, name: string): Readable {
-  return tarOf(async (add) => {
-    for await (const entry of entriesOf(file)) {
-      if (!NAMING.has(nameOf(entry.header.name))) await add(entry.header, entry.header.type === 'file' ? entry : '');
-    }
-    await add({ name: MANIFEST }, JSON.stringify([{ ...manifest, RepoTags: [name] }]));
-  });
-}
+type Content = AsyncIterable<unknown>;
 
-/** The layers in the archive's own order, each with its diff id. A link only repeats another layer. */
-export async function* layersOf({ file, manifest, rootfs }: ImageArchive): AsyncGenerator<readonly [string, TarEntry]> {
-  const names = manifest.Layers.map(nameOf);
-  for await (const entry of entriesOf(file)) {
-    const id = rootfs.diff_ids[names.indexOf(nameOf(entry.header.name))];
-    if (id !== undefined && entry.header.type === 'file') yield [id, entry];
+/** The archive's entries, and the layers that lie beside it. Those are opened only if their content is read. */
+export async function* filesOf({ file, manifest, built }: ImageArchive): AsyncGenerator<readonly [TarHeader, Content]> {
+  for await (const entry of entriesOf(file)) yield [entry.header, entry];
+  if (built?.hasLayers !== false) return;
+  for (const blob of (await blobsIn(join(dirname(file), IMAGE_LAYERS))).values()) {
+    const name = blobName(blob.digest);
+    if (manifest.Layers.includes(name)) yield [{ name, type: 'file', size: blob.bytes }, readBlob(blob.file)];
   }
 }
 
-const nameOf = (path: string): string => posix.resolve('/', path).slice(1);
+/** The layers in the archive's own order, each with its diff id. A link only repeats another layer. */
+export async function* layersOf(archive: ImageArchive): AsyncGenerator<readonly [string, Content]> {
+  const names = archive.manifest.Layers.map(nameOf);
+  for await (const [header, content] of filesOf(archive)) {
+    const id = archive.rootfs.diff_ids[names.indexOf(nameOf(header.name))];
+    if (id !== undefined && header.type === 'file') yield [id, content];
+  }
+}
+
+export const nameOf = (path: string): string => posix.resolve('/', path).slice(1);
 
 /** `hash` takes the bytes of the file as they are read. */
 async function* entriesOf(file: string, hash?: Hash): AsyncGenerator<TarEntry> {

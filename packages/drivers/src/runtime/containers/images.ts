@@ -1,17 +1,20 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Digest, digestJson, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, digestJson, isDigest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type ContainerContract,
   containerOf,
+  IMAGE_LAYERS,
   type ImageProgram,
   type LaunchContract,
   writeDurably,
 } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
-import { type ImageArchive, readImageArchive, renamed } from './archive.ts';
+import { type ImageArchive, readImageArchive } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';
+import { loadStream } from './load.ts';
 import type { ContainerImage } from './model.ts';
+import { hexOf } from './store/blobs.ts';
 
 /** The default timeout of a pull or load. */
 const FETCH_MS = 3_600_000;
@@ -63,11 +66,10 @@ export class ReleaseImages {
   /** Removes the images of deleted releases from the container engine. The next call retries any failures. */
   async collect(): Promise<void> {
     const { engine, directory, releaseDirectory } = this.#options;
-    for (const hex of await namesIn(directory)) {
-      const release: Digest = `sha256:${hex}`;
-      if (!/^[0-9a-f]{64}$/.test(hex) || existsSync(releaseDirectory(release))) continue;
+    for (const release of await this.#loadedReleases()) {
+      if (existsSync(releaseDirectory(release))) continue;
       this.#archives.delete(release);
-      if ((await engine.removeImage(this.#nameOf(release))).ok) await unlinkIfThere(join(directory, hex));
+      if ((await engine.removeImage(this.#nameOf(release))).ok) await unlinkIfThere(join(directory, hexOf(release)));
     }
   }
 
@@ -81,13 +83,11 @@ export class ReleaseImages {
 
   /** The tag only locates the image. It is accepted if it has the archive's layers, and then runs by id (I2). */
   async #load(release: Digest, artifact: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
-    const { engine, directory, releaseDirectory } = this.#options;
-    const file = join(releaseDirectory(release), artifact);
-    const archive = this.#archives.get(release) ?? (await readImageArchive(file).catch(messageOf));
+    const { engine, directory } = this.#options;
+    const archive = await this.#archiveOf(release, artifact).catch(messageOf);
     if (typeof archive === 'string') {
       return refused(refusal('image-unusable', `The artifact ${artifact} is no image archive: ${archive}`));
     }
-    this.#archives.set(release, archive);
     const isSealed = ({ RootFS }: ContainerImage): boolean =>
       digestJson(RootFS.Layers ?? []) === digestJson(archive.rootfs.diff_ids);
     const sealed = ({ Id }: ContainerImage) => ok({ Id, Config: archive.config, digest: archive.digest });
@@ -95,14 +95,53 @@ export class ReleaseImages {
     const had = await engine.image(name);
     if (!had.ok) return had;
     if (had.value !== null && isSealed(had.value)) return sealed(had.value);
+    const heldLayers = await this.#heldLayers(archive, artifact);
     await makeDirectory(directory);
     await writeDurably(join(directory, hexOf(release)), '', 0o600);
-    const loaded = await engine.load(renamed(archive, name), name, signal);
+    const described = await engine.describe();
+    if (!described.ok) return described;
+    const request = { name, isPodman: described.value.startsWith('Podman') };
+    let loaded = await engine.load(loadStream(archive, { ...request, heldLayers }), name, signal);
+    // No engine promises to load an archive that lacks layers.
+    if (heldLayers > 0 && !(loaded.ok && isSealed(loaded.value))) {
+      loaded = await engine.load(loadStream(archive, { ...request, heldLayers: 0 }), name, signal);
+    }
     if (!loaded.ok) return loaded;
     if (isSealed(loaded.value)) return sealed(loaded.value);
     return refused(
       refusal('image-unavailable', `The engine's image ${name} has other layers than the sealed archive.`),
     );
+  }
+
+  /** How many of the image's lowest layers the engine has: from the build, or from the most similar release. */
+  async #heldLayers({ built, manifest, rootfs }: ImageArchive, artifact: string): Promise<number> {
+    if (built === null) return 0;
+    const { engine, releaseDirectory } = this.#options;
+    const sharedWith = async (image: string): Promise<number> => {
+      const found = await engine.image(image);
+      return commonStart(rootfs.diff_ids, (found.ok && found.value?.RootFS.Layers) || []);
+    };
+    let held = await sharedWith(built.id);
+    for (const release of await this.#loadedReleases()) {
+      // An archive with its own layers takes too long to read.
+      if ((await namesIn(join(releaseDirectory(release), IMAGE_LAYERS))).length === 0) continue;
+      const other = await this.#archiveOf(release, artifact).catch(() => null);
+      const shared = commonStart(manifest.Layers, other?.manifest.Layers ?? []);
+      if (shared > held && (await sharedWith(this.#nameOf(release))) >= shared) held = shared;
+    }
+    return held;
+  }
+
+  async #archiveOf(release: Digest, artifact: string): Promise<ImageArchive> {
+    const file = join(this.#options.releaseDirectory(release), artifact);
+    const known = this.#archives.get(release);
+    const archive = known?.file === file ? known : await readImageArchive(file);
+    this.#archives.set(release, archive);
+    return archive;
+  }
+
+  async #loadedReleases(): Promise<readonly Digest[]> {
+    return (await namesIn(this.#options.directory)).map((hex) => `sha256:${hex}`).filter(isDigest);
   }
 
   #nameOf(release: Digest): string {
@@ -125,7 +164,10 @@ export function whyUnfit(
   return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
 }
 
-const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
+function commonStart(one: readonly string[], other: readonly string[]): number {
+  const differs = one.findIndex((item, at) => item !== other[at]);
+  return differs === -1 ? one.length : differs;
+}
 
 /** Whether a volume has a mount. Otherwise the engine would create a directory that is deleted with the container. */
 const isPlaced = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>

@@ -143,10 +143,13 @@ export function createContainerManager(
       ...passing,
     };
     const { output } = managedFiles(runtime, name);
+    const security = await engine.knownSecurity();
+    if (!security.ok) return security;
     const spec = await specOf(start, image.value, {
       labels,
       user: user.value,
       hasRoot: await hasRoot(request.launch),
+      remap: security.value.remap,
       node,
       output,
     });

@@ -23,6 +23,9 @@ export interface ContainerSpec {
 /** The group `nogroup`. It owns the directories of an image that Idunn built, and the program runs with it. */
 export const IMAGE_GROUP = 65_534;
 
+export const OCI_CONFIG = 'application/vnd.oci.image.config.v1+json';
+export const OCI_LAYER = 'application/vnd.oci.image.layer.v1.tar';
+
 const words = z.array(z.string()).nullish();
 
 /** The image's own run configuration. */

@@ -10,7 +10,7 @@ import { SECRETS_INSIDE } from '../process/gate/orders.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import { type ContainerGrants, confined, withRoot } from './confined.ts';
 import { SCRATCH, type SealedImage } from './images.ts';
-import { type Container, type ContainerSpec, IMAGE_GROUP } from './model.ts';
+import { type Container, type ContainerSpec, type EngineSecurity, IMAGE_GROUP } from './model.ts';
 import { INSIDE, type OwnNode } from './own-node.ts';
 
 export const LOG_INSIDE = `${INSIDE}/log`;
@@ -31,6 +31,7 @@ export interface SpecContext {
   readonly user: string;
   /** The image may use the rights of its root. */
   readonly hasRoot: boolean;
+  readonly remap: EngineSecurity['remap'];
   readonly node: OwnNode;
   /** The fifo that takes the program's output. */
   readonly output: string;
@@ -40,7 +41,7 @@ export interface SpecContext {
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
-  { labels, user, hasRoot, node, output }: SpecContext,
+  { labels, user, hasRoot, remap, node, output }: SpecContext,
 ): Promise<Outcome<ContainerSpec>> {
   const { contract, request, words, runs, paths, attached, isolation } = start;
   const copy = isolation?.copy ?? null;
@@ -78,6 +79,8 @@ export async function specOf(
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
   // Ignore errors here: the engine reports a device that disappeared since planning.
   const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
+  // Under `userns-remap`, the image's files have mapped owners even in a container without the mapping.
+  const imageGroup = (remap?.gid ?? 0) + IMAGE_GROUP;
   const links = (hasOwnNetwork(request.launch) && request.launch.links) || [];
   // musl compares the names of /etc/hosts by case, and a URL's host is in lower case.
   const hosts = links.flatMap(({ name }, at) => [name, name.toLowerCase()].map((one) => `${one}:${linkHost(at)}`));
@@ -92,8 +95,10 @@ export async function specOf(
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       ...granted,
+      // With a mapped id, the service's user could not open its own state.
+      ...(remap !== null && !hasRoot && { UsernsMode: 'host' }),
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
-      GroupAdd: [...groups, ...(contract.writable === true && !hasRoot ? [IMAGE_GROUP] : [])].map(String),
+      GroupAdd: [...groups, ...(contract.writable === true && !hasRoot ? [imageGroup] : [])].map(String),
       ...((copy !== null || request.launch.isolated) && { OomScoreAdj: KILLED_FIRST }),
       // An engine's shares are about ten times a control group's weight.
       ...(request.launch.isolated && { CpuShares: PREVIEW_WEIGHT * 10 }),

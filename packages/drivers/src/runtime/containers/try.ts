@@ -9,6 +9,7 @@ import { emptyImage, ownNode } from './own-node.ts';
 const PROVES = 'the image by its digest, and the end of every process of a container';
 const UNLABELLED = 'SELinux is on, but does not confine Idunn’s containers: they run with label=disable';
 const UNCONFINED = 'AppArmor is on, but does not confine Idunn’s containers: they run with apparmor=unconfined';
+const UNMAPPED = 'userns-remap does not apply to a container that runs as its service’s user';
 
 const LOG = 'Try podman run or docker run yourself, and read the engine’s log: journalctl -u podman -u docker.';
 
@@ -38,6 +39,7 @@ export async function tryContainers(socket: string, owner = ''): Promise<DriverT
   const limits = [
     ...(security.value.hasSelinux ? [UNLABELLED] : []),
     ...(stacksApparmor(security.value) ? [UNCONFINED] : []),
+    ...(security.value.remap === null ? [] : [UNMAPPED]),
   ];
   await removeLeftovers(engine, owner);
   const exit = await runProbe(engine, owner);

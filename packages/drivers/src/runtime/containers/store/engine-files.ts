@@ -9,7 +9,7 @@ import { type Digest, digestBytes, isDigest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { giveWay, SMALL_FILE_BYTES } from '@idunn/release';
 import { z } from 'zod';
-import { hexOf } from './names.ts';
+import { blobName, hexOf } from './blobs.ts';
 import type { ArchiveFile } from './store.ts';
 
 const CONTENT = 'io.containerd.content.v1.content/blobs/sha256';
@@ -26,6 +26,7 @@ const documentSchema = z.object({
   config: descriptor.optional(),
   layers: z.array(descriptor).default([]),
 });
+const podmanLayersSchema = z.array(z.object({ id: z.string(), 'diff-digest': z.string().optional() }));
 /** A line of tar-split: bytes of the tar itself in `payload` (type 2), or the content of a file (type 1). */
 const partSchema = z.object({
   type: z.int(),
@@ -38,35 +39,56 @@ const partSchema = z.object({
 /** The files of the image's archive. `null` if the engine's store is of another kind. */
 export async function engineFiles(root: string, id: Digest): Promise<readonly ArchiveFile[] | null> {
   const config = join(root, 'image/overlay2/imagedb/content/sha256', hexOf(id));
-  if (existsSync(config)) return overlayFiles(root, id, await readFile(config));
+  if (existsSync(config)) return unpackedFiles(id, await readFile(config), (_, chain) => dockerLayer(root, chain));
+  const ofPodman = join(root, 'overlay-images', hexOf(id), `=${Buffer.from(id).toString('base64')}`);
+  if (existsSync(ofPodman)) return unpackedFiles(id, await readFile(ofPodman), (layer) => podmanLayer(root, layer));
   const stores = [join(root, 'containerd/daemon', CONTENT), join(CONTAINERD, CONTENT)];
   const blobs = stores.find((directory) => existsSync(join(directory, hexOf(id))));
   return blobs === undefined ? null : containerdFiles(blobs, id);
 }
 
-const blobName = (id: Digest): string => `blobs/sha256/${hexOf(id)}`;
 const document = (name: string, value: unknown): ArchiveFile => {
   const bytes = Buffer.from(JSON.stringify(value));
   return { name, digest: digestBytes(bytes), content: () => [bytes] };
 };
 
-function overlayFiles(root: string, id: Digest, config: Buffer): readonly ArchiveFile[] {
+const manifestOf = (config: Digest, layers: readonly Digest[]): ArchiveFile =>
+  document('manifest.json', [{ Config: blobName(config), Layers: layers.map(blobName) }]);
+
+/** `chain` names a layer together with those below it. */
+function unpackedFiles(
+  id: Digest,
+  config: Buffer,
+  tarOf: (layer: Digest, chain: Digest) => AsyncIterable<Buffer>,
+): readonly ArchiveFile[] {
   const layers = configSchema.parse(JSON.parse(config.toString())).rootfs.diff_ids ?? [];
   const files = new Map<Digest, ArchiveFile>([[id, { name: blobName(id), digest: id, content: () => [config] }]]);
-  let chain: Digest | null = null;
+  let below: Digest | null = null;
   for (const layer of layers) {
-    chain = chain === null ? layer : digestBytes(`${chain} ${layer}`);
-    const record = join(root, 'image/overlay2/layerdb/sha256', hexOf(chain));
-    files.set(layer, { name: blobName(layer), digest: layer, content: () => layerTar(root, record) });
+    const chain: Digest = below === null ? layer : digestBytes(`${below} ${layer}`);
+    files.set(layer, { name: blobName(layer), digest: layer, content: () => tarOf(layer, chain) });
+    below = chain;
   }
-  return [...files.values(), document('manifest.json', [{ Config: blobName(id), Layers: layers.map(blobName) }])];
+  return [...files.values(), manifestOf(id, layers)];
 }
 
-/** Docker keeps a layer unpacked, and beside it all other bytes of its tar. */
-async function* layerTar(root: string, record: string): AsyncGenerator<Buffer> {
-  const unpacked = join(root, 'overlay2', (await readFile(join(record, 'cache-id'), 'utf8')).trim(), 'diff');
+async function* dockerLayer(root: string, chain: Digest): AsyncGenerator<Buffer> {
+  const record = join(root, 'image/overlay2/layerdb/sha256', hexOf(chain));
+  const id = (await readFile(join(record, 'cache-id'), 'utf8')).trim();
+  yield* layerTar(join(root, 'overlay2', id, 'diff'), join(record, 'tar-split.json.gz'));
+}
+
+async function* podmanLayer(root: string, layer: Digest): AsyncGenerator<Buffer> {
+  const all = podmanLayersSchema.parse(JSON.parse(await readFile(join(root, 'overlay-layers/layers.json'), 'utf8')));
+  const id = all.find((one) => one['diff-digest'] === layer)?.id;
+  if (id === undefined) throw new Error(`Podman lists no layer ${layer}`);
+  yield* layerTar(join(root, 'overlay', id, 'diff'), join(root, 'overlay-layers', `${id}.tar-split.gz`));
+}
+
+/** Both engines keep a layer unpacked, and all other bytes of its tar in `splitFile`. */
+async function* layerTar(unpacked: string, splitFile: string): AsyncGenerator<Buffer> {
   // The callback ignores an error, because the loop receives it.
-  const split = pipeline(fileChunks(join(record, 'tar-split.json.gz')), createGunzip(), () => {}).setEncoding('utf8');
+  const split = pipeline(fileChunks(splitFile), createGunzip(), () => {}).setEncoding('utf8');
   let held = '';
   for await (const text of split) {
     const lines = (held + text).split('\n');
@@ -97,13 +119,18 @@ async function containerdFiles(blobs: string, id: Digest): Promise<readonly Arch
   // An index may list platforms that the engine never had.
   const documents = [id, ...manifests.map((one) => one.digest).filter((one) => existsSync(pathOf(one)))];
   const all = new Set(documents);
+  const images: ArchiveFile[] = [];
   for (const one of documents) {
     const { config, layers } = documentSchema.parse(JSON.parse(await readFile(pathOf(one), 'utf8')));
     for (const part of config === undefined ? layers : [config, ...layers]) all.add(part.digest);
+    const digests = layers.map((layer) => layer.digest);
+    if (config !== undefined) images.push(manifestOf(config.digest, digests));
   }
   const content = (one: Digest) => () => fileChunks(pathOf(one), { highWaterMark: READ_BYTES });
   return [
     ...[...all].map((one) => ({ name: blobName(one), digest: one, content: content(one) })),
+    // An index lists the image before its attestations.
+    ...images.slice(0, 1),
     document('oci-layout', { imageLayoutVersion: '1.0.0' }),
     document('index.json', { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: top.length }] }),
   ];

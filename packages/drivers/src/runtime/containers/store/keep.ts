@@ -1,13 +1,13 @@
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { tarEntries } from '@idunn/release/tar';
-import type { ContainerEngine } from '../../runtime/containers/engine.ts';
+import type { ContainerEngine } from '../engine.ts';
 import { engineFiles } from './engine-files.ts';
 import type { ArchiveFile, ImageStore } from './store.ts';
 
 /** Copies an image into the store. `saved` means that the engine had to export all of its layers. */
 export async function keepImage(
   engine: ContainerEngine,
-  store: ImageStore,
+  store: Pick<ImageStore, 'keep'>,
   id: Digest,
   signal: AbortSignal,
 ): Promise<Outcome<'read' | 'saved'>> {

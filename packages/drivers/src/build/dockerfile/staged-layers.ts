@@ -1,0 +1,93 @@
+import { existsSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { basename, join, posix } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import type { Digest } from '@idunn/kernel';
+import { MANIFEST, manifestSchema } from '../../runtime/containers/archive.ts';
+import {
+  type BlobSource,
+  blobsAmong,
+  type ImageBlob,
+  readBlob,
+  writeBlob,
+} from '../../runtime/containers/store/blobs.ts';
+import type { ArchiveFile } from '../../runtime/containers/store/store.ts';
+
+export interface StagedImage {
+  readonly config: Buffer;
+  readonly layers: readonly ImageBlob[];
+}
+
+/** The layers of one build, in its stage. One that the target's newest release holds is neither read nor written. */
+export class StagedLayers {
+  readonly #directory: string;
+  readonly signal: AbortSignal;
+  readonly #heldFiles: readonly string[];
+  readonly #held: ReadonlyMap<Digest, ImageBlob>;
+  readonly #written = new Map<Digest, ImageBlob>();
+  /** The files of the engine's archive, by name. A text is the target of a link. */
+  readonly #archive = new Map<string, ImageBlob | string>();
+
+  /** `held` lists the files of the same directory in that release. */
+  constructor(directory: string, held: readonly string[], signal: AbortSignal) {
+    this.#directory = directory;
+    this.signal = signal;
+    // The release may have been deleted during the build.
+    this.#heldFiles = held.filter((file) => existsSync(file));
+    this.#held = blobsAmong(this.#heldFiles);
+  }
+
+  find(digest: Digest): ImageBlob | undefined {
+    return this.#held.get(digest) ?? this.#written.get(digest);
+  }
+
+  async put(source: BlobSource): Promise<ImageBlob> {
+    const known = source.digest && this.find(source.digest);
+    if (known) return known;
+    // The release's installation makes it durable.
+    const blob = await writeBlob(this.#directory, source, { signal: this.signal, flush: false });
+    this.#written.set(blob.digest, blob);
+    return blob;
+  }
+
+  /** Takes an image from `keepImage`. */
+  async keep(_id: Digest, files: AsyncIterable<ArchiveFile> | Iterable<ArchiveFile>): Promise<void> {
+    for await (const file of files) {
+      this.#archive.set(file.name, 'link' in file ? posix.join(file.name, '..', file.link) : await this.put(file));
+    }
+  }
+
+  /** The image that `keep` took. */
+  async image(): Promise<StagedImage> {
+    const read = (name: string): Promise<Buffer> => buffer(readBlob(this.#named(name).file));
+    const [{ Config, Layers }] = manifestSchema.parse(JSON.parse((await read(MANIFEST)).toString()));
+    return { config: await read(Config), layers: Layers.map((name) => this.#named(name)) };
+  }
+
+  /** What the earlier build left with `writeNote`; empty if nothing. */
+  async earlierNote(name: string): Promise<string> {
+    const file = this.#heldFiles.find((one) => basename(one) === name);
+    return file === undefined ? '' : readFile(file, 'utf8');
+  }
+
+  writeNote(name: string, text: string): Promise<void> {
+    return writeFile(join(this.#directory, name), text);
+  }
+
+  /** Deletes all other blobs. An empty file stands for each that the earlier release holds. */
+  async retain(blobs: readonly ImageBlob[]): Promise<void> {
+    for (const { digest, file } of this.#written.values()) {
+      if (blobs.every((one) => one.digest !== digest)) await rm(file);
+    }
+    for (const { digest, file } of blobs) {
+      if (this.#held.has(digest)) await writeFile(join(this.#directory, basename(file)), '');
+    }
+  }
+
+  #named(name: string): ImageBlob {
+    const entry = this.#archive.get(name);
+    const blob = typeof entry === 'string' ? this.#archive.get(entry) : entry;
+    if (typeof blob !== 'object') throw new Error(`the engine’s archive lacks ${name}`);
+    return blob;
+  }
+}

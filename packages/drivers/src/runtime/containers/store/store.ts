@@ -1,0 +1,85 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { Readable } from 'node:stream';
+import type { Digest } from '@idunn/kernel';
+import { syncPath, writeDurably } from '@idunn/release';
+import { tarOf } from '@idunn/release/tar';
+import { z } from 'zod';
+import { makeDirectory, namesIn, unlinkIfThere } from '../../../system/files.ts';
+import { BLOB, type BlobSource, blobsIn, hexOf, readBlob, writeBlob } from './blobs.ts';
+
+/** A file of an image's archive. */
+export type ArchiveFile = BlobSource | { readonly name: string; readonly link: string };
+
+const listSchema = z.array(
+  z.union([
+    z.object({ name: z.string(), blob: z.string().regex(BLOB) }),
+    z.object({ name: z.string(), link: z.string() }),
+  ]),
+);
+type FileList = z.infer<typeof listSchema>;
+
+/** Keeps the archives of images, with each content once. Only one `keep` or `prune` may run at a time. */
+export class ImageStore {
+  readonly #lists: string;
+  readonly #blobs: string;
+
+  constructor(directory: string) {
+    this.#lists = join(directory, 'images');
+    this.#blobs = join(directory, 'blobs');
+  }
+
+  has(id: Digest): boolean {
+    return existsSync(join(this.#lists, hexOf(id)));
+  }
+
+  /** Throws if a content does not match its digest. The list is written last, so it proves that the image is whole. */
+  async keep(
+    id: Digest,
+    files: AsyncIterable<ArchiveFile> | Iterable<ArchiveFile>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (const directory of [this.#lists, this.#blobs]) await makeDirectory(directory);
+    const known = await blobsIn(this.#blobs);
+    const blobOf = async (file: BlobSource) =>
+      (file.digest && known.get(file.digest)) ?? writeBlob(this.#blobs, file, { signal, flush: true });
+    const list: FileList = [];
+    for await (const file of files) {
+      if ('link' in file) list.push(file);
+      else list.push({ name: file.name, blob: basename((await blobOf(file)).file) });
+    }
+    await syncPath(this.#blobs);
+    await writeDurably(join(this.#lists, hexOf(id)), JSON.stringify(list), 0o600);
+  }
+
+  /** What `docker load` reads. `null` if the image is not kept. */
+  async archive(id: Digest): Promise<Readable | null> {
+    const list = this.#listOf(hexOf(id));
+    if (list === null) return null;
+    return tarOf(async (add) => {
+      for (const file of list) {
+        if ('link' in file) await add({ name: file.name, type: 'symlink', linkname: file.link });
+        else await add({ name: file.name, size: Number(BLOB.exec(file.blob)?.[2]) }, this.#read(file.blob));
+      }
+    });
+  }
+
+  /** Deletes every other image, and what only those have. */
+  async prune(used: ReadonlySet<Digest>): Promise<void> {
+    const needed = new Set<string>();
+    for (const hex of await namesIn(this.#lists)) {
+      if (!used.has(`sha256:${hex}`)) await unlinkIfThere(join(this.#lists, hex));
+      else for (const file of this.#listOf(hex) ?? []) if ('blob' in file) needed.add(file.blob);
+    }
+    for (const name of await namesIn(this.#blobs)) if (!needed.has(name)) await unlinkIfThere(join(this.#blobs, name));
+  }
+
+  #listOf(hex: string): FileList | null {
+    const file = join(this.#lists, hex);
+    return existsSync(file) ? listSchema.parse(JSON.parse(readFileSync(file, 'utf8'))) : null;
+  }
+
+  #read(blob: string): AsyncIterable<Buffer> {
+    return readBlob(join(this.#blobs, blob));
+  }
+}

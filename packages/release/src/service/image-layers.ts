@@ -1,0 +1,39 @@
+// A build leaves out the layers that the target's newest release holds. An empty file in the stage stands for each,
+// and the installation links the real one.
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { mayShareFiles } from '../adapters/install-files.ts';
+import type { SealedArtifact } from '../model/sealed-release.ts';
+import type { AnyPlan } from '../model/site.ts';
+import { layersArtifact } from '../plan/dockerfile.ts';
+import type { RunRequest } from '../ports/runner-port.ts';
+import type { HeldFile, ReleaseStorePort } from '../ports/stage-port.ts';
+import { IMAGE_LAYERS } from '../recipe/schema.ts';
+import { sealedArtifact } from '../seal/artifact.ts';
+
+export async function heldLayers(releases: ReleaseStorePort, plan: AnyPlan): Promise<readonly HeldFile[]> {
+  if (layersArtifact(plan) === undefined || !mayShareFiles(plan)) return [];
+  return (await releases.heldFiles?.(plan.target, IMAGE_LAYERS)) ?? [];
+}
+
+export async function layersRequest(releases: ReleaseStorePort, plan: AnyPlan): Promise<RunRequest['layers']> {
+  const spec = layersArtifact(plan);
+  return spec && { path: spec.path, held: (await heldLayers(releases, plan)).map(({ place }) => place) };
+}
+
+/** The artifact of an image's layers, with the held files in place of the empty ones. */
+export async function withHeldLayers(
+  releases: ReleaseStorePort,
+  plan: AnyPlan,
+  staged: Outcome<SealedArtifact>,
+): Promise<Outcome<SealedArtifact>> {
+  if (!staged.ok) {
+    // A prebuilt archive holds its own layers.
+    const isPrebuilt = plan.prebuilt !== undefined && staged.refusal.code === 'artifact-missing';
+    return isPrebuilt ? ok(sealedArtifact(IMAGE_LAYERS, 'directory', [])) : staged;
+  }
+  const held = new Map((await heldLayers(releases, plan)).map(({ file }) => [file.path, file]));
+  const files = staged.value.files.map((file) => (file.bytes > 0 ? file : (held.get(file.path) ?? file)));
+  if (files.every(({ bytes }) => bytes > 0)) return ok(sealedArtifact(IMAGE_LAYERS, 'directory', files));
+  const reason = `A layer in the last release of ${plan.target} was changed or deleted during the build.`;
+  return refused(refusal('stage-mismatch', reason, { remedy: `Run idunn up ${plan.target} again.` }));
+}
