@@ -194,7 +194,7 @@ export function withAskedVariables(
     guesses.push(declaredFact(`it is given ${same.map(({ name }) => name).join(', ')}`, why));
   const unset = questions.flatMap(({ isUnsafe, about }) => (isUnsafe ? about?.variable : [])).join(', ');
   return {
-    ...(unset && { untried: `it may run with the repository’s own ${unset}` }),
+    ...(unset && { untried: `no deployment file sets a safe ${unset}` }),
     ...proposal,
     variables: [...variables.values()],
     asked: [...asked.values()].filter(({ name }) => !variables.has(name)),

@@ -96,13 +96,13 @@ export function renderInit(report: InitReport, style: Style): string[] {
   ];
 }
 
-function renderAsWritten({ asWritten, written, target }: InitReport, style: Style): string[] {
+function renderAsWritten({ asWritten, written }: InitReport, style: Style): string[] {
   if (asWritten === undefined) return [];
   return [
     style.bold(
       'This project does not translate whole. idunn up runs it as it is written, with Docker and without init:',
     ),
-    ...(written ? [`  # First undo this init: run idunn remove ${target}, and delete any ${dirname(RECIPE)}.`] : []),
+    ...(written ? ['  # First delete the bindings and recipes that init wrote, which are listed below.'] : []),
     `  ${asWritten}`,
     '',
   ];

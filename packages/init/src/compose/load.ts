@@ -2,7 +2,6 @@
 
 import { posix } from 'node:path';
 import { type Document, isNode, isPair, parseAllDocuments, visit } from 'yaml';
-import { faultOf } from '../declared/documents.ts';
 import { isTable } from '../write/sections.ts';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
@@ -165,7 +164,7 @@ function documentsOf(file: string, { read, variables }: Scope): readonly Parsed[
 /** The interpolated document with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
 function documentOf(file: string, document: Document, variables: ComposeVariables) {
   const [fault] = document.errors;
-  if (fault !== undefined) throw new Error(`${faultOf(fault)} of ${file}`);
+  if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];
   visit(document, {
     Pair(_, pair, parents) {
