@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Outcome, ok, type Timers, Turns } from '@idunn/kernel';
+import { type Outcome, ok, Turns } from '@idunn/kernel';
 import { loadUntar } from '@idunn/release';
 import type { ContainerEngine } from './engine.ts';
 import type { Container } from './model.ts';
@@ -14,8 +14,6 @@ const KEPT = '-kept';
 export const PASSING = 'idunn.passing';
 /** Each holds on to its image. The one that ran longest stays too, so that restarts do not push data out. */
 const NEWEST_KEPT = 2;
-/** A handover waits this long for an ended container to be judged, and then leaves that to the background. */
-const JUDGE_MS = 1_000;
 const COPY_MS = 600_000;
 
 export interface ContainerWrites {
@@ -29,7 +27,6 @@ export function keptContainers(
   engine: ContainerEngine,
   ofFleet: Readonly<Record<string, string>>,
   daemon: string,
-  timers: Timers,
   warn?: (text: string, target: string) => void,
 ) {
   const turns = new Turns();
@@ -93,13 +90,8 @@ export function keptContainers(
       const renamed = await engine.endAs(Id, `${Name.replace('/', '')}${KEPT}`);
       if (!renamed.ok) return renamed;
       const target = Config.Labels?.['idunn.target'] ?? '';
-      await new Promise<void>((resolve) => {
-        const cancel = timers.after(JUDGE_MS, resolve);
-        void turns
-          .take(target, () => tidy(target))
-          .then(cancel, cancel)
-          .then(resolve);
-      });
+      // A handover must not wait for the engine's diff, which walks the whole image. The next pass retries a failure.
+      turns.take(target, () => tidy(target)).catch(() => {});
       return renamed;
     },
 

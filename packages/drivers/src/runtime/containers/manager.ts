@@ -63,7 +63,7 @@ export function createContainerManager(
   /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
   const ofFleet = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
-  const kept = keptContainers(engine, ofFleet, daemon, timers, options.warn);
+  const kept = keptContainers(engine, ofFleet, daemon, options.warn);
   const users = imageUsers(engine, { ...ofFleet, 'idunn.daemon': daemon });
 
   /**
