@@ -35,7 +35,7 @@ export function shortened(text: string, existing: string | null = null): string 
   let sections = withKey(sectionsOf(text), '', 'defaults', DEFAULTS_NAME, 'source' in file ? OF_BINDING : OF_RECIPE);
   // These two are defaults of every file.
   if (valueAt(file, ['source', 'recipe']) === RECIPE) sections = withKey(sections, 'source', 'recipe', null, '');
-  if (valueAt(file, ['state', 'schema']) === `${String(file['target'])}/1`)
+  if (valueAt(file, ['state', 'schema']) === `${String(valueAt(file, ['target']))}/1`)
     sections = withKey(sections, 'state', 'schema', null, '');
   // Turn off what the proposal lacks, one at a time, because some defaults depend on earlier ones.
   for (let [path] = unproposed(sections); path !== undefined; [path] = unproposed(sections)) {
