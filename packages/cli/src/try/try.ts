@@ -89,7 +89,7 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   return answered(works ? EXIT.done : EXIT.failed);
 }
 
-const shownOf = ({ findings, corrections, buildFailure: _, ...rest }: TrialResult): object => ({
+const shownOf = ({ findings, corrections, buildFailure: _inFindings, ...rest }: TrialResult): object => ({
   ...rest,
   findings: findings.map(({ kind, what, remedy, output }) => ({ kind, what, remedy, output })),
   corrections: corrections.map(({ what, change, isNeeded }) => ({ what, change, isNeeded })),

@@ -172,7 +172,7 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
     ]);
   }
   const edit: TrialEdit = { kind: 'item', section: 'service', key: 'scratch', value: place };
-  return lost(what, [{ change: 'it is writable, and is not kept from one start to the next', edits: [edit] }]);
+  return lost(what, [{ change: `${place} is writable, and is not kept between starts`, edits: [edit] }]);
 }
 
 /** A backup of a directory may catch a database in the middle of a write, unless that is a store of its own. */

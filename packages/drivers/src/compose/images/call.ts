@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { buildErrorIn } from '../../runtime/logs/build-error.ts';
 import { makeDirectory, placePrivate } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectName } from '../names.ts';
@@ -10,7 +11,6 @@ const LINE_LIMIT = 65_536;
 const QUOTE_LIMIT = 500;
 /** A pull writes such a line for each step of each layer. */
 const LAYER_PROGRESS = /^\s*[0-9a-f]{12} (?:Pulling fs layer|Waiting|Download|Verifying|Extracting)/;
-const ERROR_WORD = /\b(?:error|fatal|failed|denied|cannot|not found|no such)\b|ERR!/i;
 
 const VARIABLES = {
   DOCKER_BUILDKIT: '1',
@@ -83,7 +83,9 @@ export function errorOf(output: string): string {
   const last = lines.findLast((one) => /failed to solve|^\s*error\b/i.test(one)) ?? lines.at(-1);
   const begin = lines.findLastIndex((one) => /^ > \[.*:$/.test(one));
   const own = begin === -1 ? [] : lines.slice(begin + 1, lines.indexOf('------', begin));
-  const cause = (own.find((one) => ERROR_WORD.test(one)) ?? own.at(-1))?.replace(/^(?:#\d+ )?\d+\.\d+ /, '');
+  const repeated = own.map((one) => one.replace(/^(?:#\d+ )?\d+\.\d+ /, ''));
+  // BuildKit repeats only the last ten lines.
+  const cause = own.length === 0 ? undefined : (buildErrorIn(lines) ?? buildErrorIn(repeated) ?? repeated.at(-1));
   const quote = (text: string): string => text.trim().slice(0, QUOTE_LIMIT);
   if (last === undefined) return 'Compose gave no reason';
   return cause === undefined ? quote(last) : `${quote(cause)} (${quote(last.replace(/^.*failed to solve: /, ''))})`;

@@ -20,8 +20,10 @@ export const withBuildLogs = (logs: string, port: ReleaseService): ReleaseServic
   async seal(plan, signal, progress) {
     // A reused build must not push out the output of the one that ran. Idunn's own `install` notes only a digest.
     const isOfStep = ({ step, text }: Note): boolean => plan.steps.some(({ id }) => id === step) && !isDigest(text);
-    const output = outputFile(join(logs, plan.target), progress, isOfStep);
-    const sealed = await port.seal(plan, signal, output.progress).finally(output[Symbol.asyncDispose]);
+    await using output = outputFile(join(logs, plan.target), progress, isOfStep);
+    const sealed = await port.seal(plan, signal, output.progress);
+    // The log of a failure must be the newer file.
+    await output[Symbol.asyncDispose]();
     const detail = sealed.ok || signal.aborted ? {} : fieldsOf(sealed.refusal.detail);
     if (sealed.ok || typeof detail['log'] !== 'string') return sealed;
     // The step's own log is copied, because the next build replaces the staging directory.
