@@ -33,7 +33,7 @@ COPY <<EOF price
 FROM $PRICE
 EOF
 RUN --mount=type=secret,id=token,mode=0444 wc -c </run/secrets/token >length
-COPY --link version .
+COPY --link --chown=65534 version .
 COPY . all
 RUN ls -A all | xargs >list && cat all/.git/refs/heads/* >commit
 ${SERVE}`;
@@ -84,7 +84,7 @@ drain_ms = 1000
     grant,
     ask: async (path: string): Promise<string> => (await (await fetch(`${fleet.url}/${path}`)).text()).trim(),
     refused: async (Dockerfile: string) => refusalOf(await deploy({ Dockerfile })),
-    async admitted(files: Readonly<Record<string, string>>): Promise<void> {
+    admitted: async (files: Readonly<Record<string, string>>): Promise<void> => {
       const outcome = await deploy(files);
       assert.equal(outcome.outcome, 'admitted', JSON.stringify(outcome.refusal));
     },

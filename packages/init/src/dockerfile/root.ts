@@ -33,7 +33,8 @@ export function rootFindings(
   const isKnown = engine?.mapsIds === false;
   const lack = isKnown ? 'this Docker maps no ids' : 'the engine may be unable to map ids';
   const remedy =
-    `Under a root daemon, deploy it with idunn up ${target} --allow-root. As with docker run, its root is then the machine’s root.\n` +
+    `Under a root daemon, deploy it with idunn up ${target} --allow-root. ` +
+    'As with docker run, its root is then the machine’s root.\n' +
     'With Podman or Docker’s userns-remap, it needs no such grant.';
   const what = `${because}, which needs root, and ${lack}`;
   return { guesses: [], doubts: [{ what, remedy, ...(isKnown && { isBlocking: true }) }] };
