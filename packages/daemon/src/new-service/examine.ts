@@ -11,6 +11,7 @@ import {
   proposeAlone,
   quoted,
   RECIPE,
+  shortened,
   stateRootOf,
   uniqueUser,
   withoutMigrations,
@@ -71,7 +72,7 @@ export function examine(asked: Examination): Answer<Examined> {
   const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
   const stateRoot = stateRootOf(asked.data, target);
   const { binding: text, missing, ...files } = filesOf(proposal, facts, { stateRoot, port, users, access });
-  const recipe = committed ?? files.recipe;
+  const recipe = committed ?? shortened(files.recipe);
   // The values that are asked for are no mistakes in the files.
   const plain = filesOf(service === null ? proposal : { ...service, asked: [] }, facts, { stateRoot, port, access });
   const complete = committed ?? plain.recipe;
@@ -117,7 +118,7 @@ export function examine(asked: Examination): Answer<Examined> {
     target,
     recipe: { path, text: recipe, committed: committed !== null },
     ...needs,
-    binding: withVariables(text, wishes.variables) + (committed === null ? fallbackText(recipe, path) : ''),
+    binding: withVariables(shortened(text), wishes.variables) + (committed === null ? fallbackText(recipe, path) : ''),
     checked: {
       recipe: users.length === 0 ? complete : withoutMigrations(complete),
       binding: withVariables(plain.binding, [...linked, ...(wishes.variables ?? [])]),

@@ -7,6 +7,7 @@ import {
   nameOfImage,
   readEngine,
   registrySecretOf,
+  shortened,
   stateRootOf,
   uniqueUser,
 } from '@idunn/init';
@@ -65,7 +66,7 @@ export async function draftImage(
   const users = machine.user.uid === 0 ? [uniqueUser(fleet.directory, target)] : [];
   const stateRoot = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
   const binding = withVariables(
-    imageBindingText({ ...service, target, args }, { stateRoot, port, users }),
+    shortened(imageBindingText({ ...service, target, args }, { stateRoot, port, users })),
     wishes.variables,
   );
   const parsed = parseBinding(binding, `${target}.toml`);
