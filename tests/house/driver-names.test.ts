@@ -78,6 +78,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'release/compatibility/changes.ts': 6,
     'release/fleet/fleet.ts': 1,
     'release/plan/graph.ts': 1,
+    'release/tools/mismatches.ts': 1,
   },
 };
 

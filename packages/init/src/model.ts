@@ -42,6 +42,8 @@ export interface Doubt {
     readonly isOfDevelopment?: true;
     /** The file whose translation settles it. */
     readonly servicesOf?: string;
+    /** Unused. A release has exported it. */
+    readonly mountOf?: string;
     /** Compose would run what the translation lacks. */
     readonly isLeftOut?: true;
   };

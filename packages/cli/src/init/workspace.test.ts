@@ -48,7 +48,8 @@ test('a package of a workspace is installed from the root, and built after the p
     'packages/db: npm run build',
     '.: npm prune --omit=dev',
   ]);
-  assert.match(api ?? '', /id = "app"\npath = "\."[^]*path = "apps\/api\/server\.js"\ncwd = "apps\/api"[^]*"sqlite"/);
+  assert.doesNotMatch(api ?? '', /\[\[artifact/, 'the default is the whole tree');
+  assert.match(api ?? '', /path = "apps\/api\/server\.js"\ncwd = "apps\/api"[^]*"sqlite"/);
   assert.match(web ?? '', /path = "node_modules\/next\/dist\/bin\/next"\ncwd = "apps\/web"/);
   assert.deepEqual(stepsOf(site ?? ''), ['.: npm ci', 'apps/site: npm run build']);
   assert.match(site ?? '', /id = "site"\npath = "apps\/site\/dist"/);
