@@ -1,10 +1,18 @@
 import { execFile } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';
-import { access, constants, readdir, readFile, realpath } from 'node:fs/promises';
+import { readdir, readFile, realpath } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
-import { NETWORK_VARIABLES, readTextFile, SERVERS, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import {
+  isExecutable,
+  NETWORK_VARIABLES,
+  readTextFile,
+  SERVERS,
+  TOOL_NAMES,
+  TOOL_PROGRAMS,
+  type ToolName,
+} from '@idunn/kernel';
 import { closedDirectory } from './closed.ts';
 import type { Facts, InstalledTool } from './facts.ts';
 import { STACKS } from './stacks/index.ts';
@@ -30,10 +38,7 @@ export async function readMachine(
     return [name, file ? await inspectTool(name, file) : {}] as const;
   });
   const nodeDirectory = join(found.programs['node'] ?? '/', '../..');
-  const hasHeaders = await access(join(nodeDirectory, 'include/node/node.h')).then(
-    () => true,
-    () => false,
-  );
+  const hasHeaders = existsSync(join(nodeDirectory, 'include/node/node.h'));
   const installed: Record<string, InstalledTool> = Object.fromEntries(await Promise.all(inspected));
   const pythonVersion = installed['python']?.version;
   return {
@@ -113,11 +118,7 @@ async function* onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): Asy
   for (const directory of path.split(delimiter)) {
     if (!isAbsolute(directory)) continue;
     const file = join(directory, name);
-    const runs = await access(file, constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (runs) yield await ownFile(name, file);
+    if (isExecutable(file)) yield await ownFile(name, file);
   }
 }
 

@@ -115,3 +115,25 @@ test('the plugin’s values win, and stay private if they come from outside Git'
     C: { text: '$hush', isPrivate: true },
   });
 });
+
+test('an empty entrypoint without a command is named, since the image’s own would run', async () => {
+  const doubtsWith = async (keys: string) =>
+    (await translated(compose(`web: { image: a/b, ports: [80], ${keys} }`))).doubts;
+  assert.match(await doubtsWith('entrypoint: []'), /not carried over: its empty entrypoint/);
+  assert.doesNotMatch(await doubtsWith('entrypoint: [], command: serve'), /entrypoint/);
+});
+
+test('without a container, Django splits declared host names as its own settings do', async () => {
+  const files = {
+    'requirements.txt': 'django\ngunicorn',
+    'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')",
+    'shop/wsgi.py': 'application = get_wsgi_application()',
+    'shop/settings.py': "ALLOWED_HOSTS = os.environ.get('HOSTS').split(' ')",
+    Dockerfile: 'FROM python\nWORKDIR /srv\nCOPY . .',
+    ...compose('web: { build: ., ports: [8000], environment: { HOSTS: a.test b.test } }'),
+  };
+  const { services, said, doubts } = await translated(files, {}, { builder: 'stack' });
+  assert.equal(services.shop.environment.HOSTS, 'a.test b.test');
+  assert.ok(said.includes("ALLOWED_HOSTS = [*globals().get('ALLOWED_HOSTS', []), "));
+  assert.doesNotMatch(doubts, /accepts any host/);
+});

@@ -46,6 +46,8 @@ export function keyGaps({ name, written, missingEnvFiles, build, ...words }: Com
   const left = [...Object.keys(written), ...inner].filter(
     (key) => !CARRIED.test(key) && written[key] !== 'false' && !(startsSoon && key === 'healthcheck.start_period'),
   );
+  // A recipe can replace the image's entrypoint, but cannot take it away and keep the image's command.
+  if (words.entrypoint?.length === 0 && !words.command?.length) left.push('its empty entrypoint');
   const outside = {
     command: [...(words.entrypoint ?? []), ...(words.command ?? [])],
     healthcheck: words.healthcheck ?? [],

@@ -71,7 +71,6 @@ export function describeService(
     project,
     service,
     build: build && { ...build, args },
-    image: build === undefined ? service.image?.shown : undefined,
     entrypoint: entrypoint && publicWords(entrypoint),
     start: commandOf({ command, entrypoint: undefined }),
     releaseCommand: release && commandOf(release),

@@ -45,7 +45,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     if (['CMD', 'ENTRYPOINT'].includes(one.keyword) && one.text.length > COMMAND_CHARACTERS)
       throw new DockerfileFault(one.line, `its command is longer than ${COMMAND_CHARACTERS} characters`);
     const list = jsonWords(one.text);
-    const words = expandWords(list?.map(quote).join(' ') ?? one.text, variables, one.line);
+    const words = expandWords(list?.map((word) => JSON.stringify(word)).join(' ') ?? one.text, variables, one.line);
     switch (one.keyword) {
       case 'ARG':
         for (const [name, value] of assignments(one, variables)) {
@@ -91,8 +91,6 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     healthcheck: check === undefined ? null : { ...check, value: expand(check.value, variables), argv },
   };
 }
-
-const quote = (word: string): string => JSON.stringify(word);
 
 /** Parses the port of `80` or `80/tcp`. Empty for anything else. */
 export function tcpPort(word: string): readonly number[] {

@@ -1,3 +1,4 @@
+import { messageOf } from '@idunn/kernel';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { purposeOf } from '../guess/environment.ts';
@@ -27,8 +28,7 @@ export function shaped<T>(schema: z.ZodType<T>, document: unknown): T {
 }
 
 /** What a parser threw, in one line. */
-export const faultOf = (error: unknown): string =>
-  (error instanceof Error ? error.message : String(error)).split('\n', 1)[0]?.replace(/:$/, '') ?? '';
+export const faultOf = (error: unknown): string => messageOf(error).split('\n', 1)[0]?.replace(/:$/, '') ?? '';
 
 export const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 export const optionalText = scalar.nullish().transform((text) => text ?? undefined);

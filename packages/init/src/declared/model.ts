@@ -27,8 +27,6 @@ export type DeclaredProcess = Stated<string> & { readonly name: string };
 export interface DeploymentFile {
   readonly file: string;
   readonly build?: DeclaredBuild | undefined;
-  /** The ready image that it runs. */
-  readonly image?: string | undefined;
   /** Its platform builds the app without a Dockerfile, so `start` does not replace an image's command. */
   readonly isNative?: boolean;
   readonly entrypoint?: readonly string[] | undefined;

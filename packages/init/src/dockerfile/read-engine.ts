@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { engineSocket } from '@idunn/kernel/dockerfile';
 import { readTextFile } from '@idunn/kernel/text';
-import { parse, TomlError } from 'smol-toml';
 import { IMAGE_FILES } from '../declared/files.ts';
 import type { Facts } from '../facts.ts';
+import { tomlOrEmpty, valueAt } from '../write/sections.ts';
 
 const ANSWER_MS = 5_000;
 const ALL_IDS = String(2 ** 32 - 1);
@@ -18,8 +18,9 @@ export async function readEngine(
   variable: (name: string) => string | undefined,
 ): Promise<Pick<Facts, 'engine'>> {
   if (compose === undefined && !tracked.some((path) => IMAGE_FILES.test(path))) return {};
-  const settings = fleet === null ? {} : await readSettings(join(fleet, 'fleet.toml'));
-  const { socket: named } = (settings['containers'] ?? {}) as { readonly socket?: unknown };
+  const read = fleet === null ? null : await readTextFile(join(fleet, 'fleet.toml'));
+  // The daemon reports an invalid file.
+  const named = valueAt(tomlOrEmpty(read && 'text' in read ? read.text : ''), ['containers', 'socket']);
   const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
   const ping = (await ask(socket, '/_ping'))?.resume();
   if (ping?.statusCode !== 200) return { engine: { socket, answers: false } };
@@ -61,15 +62,4 @@ export function mapsIdsOf(info: EngineInfo | null, ids: OwnIds): boolean | undef
   // Under Podman, Idunn gives each service a range of ids itself.
   if (info.BuildahVersion !== undefined) return ids === 'all' || undefined;
   return info.SecurityOptions?.includes('name=userns') ?? false;
-}
-
-/** Empty if the file is missing or invalid. The daemon reports that. */
-async function readSettings(file: string): Promise<Readonly<Record<string, unknown>>> {
-  const read = await readTextFile(file);
-  try {
-    return read === null || 'fault' in read ? {} : parse(read.text);
-  } catch (error) {
-    if (error instanceof TomlError) return {};
-    throw error;
-  }
 }

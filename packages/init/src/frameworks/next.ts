@@ -1,9 +1,10 @@
 import { type Facts, firstTracked } from '../facts.ts';
 import { dependsOn, scriptOf } from '../guess/manifest.ts';
-import { configText } from '../guess/site-builders.ts';
+import { configsOf, configText } from '../guess/site-builders.ts';
+import { buildStep } from '../stacks/stack.ts';
 import type { Framework } from './framework.ts';
 
-const CONFIGS = ['js', 'mjs', 'cjs', 'ts', 'mts'].map((ending) => `next.config.${ending}`);
+const CONFIGS = configsOf('next.config');
 
 const BUILD = ['npm', 'exec', '--no', '--', 'next', 'build'] as const;
 
@@ -28,7 +29,7 @@ export const next: Framework = {
     // The second is how the templates of T3 build without the app's secrets.
     buildVariables: { NEXT_TELEMETRY_DISABLED: '1', SKIP_ENV_VALIDATION: '1' },
     // Nx infers the build, so its apps have no script.
-    steps: scriptOf(facts, 'build') === null ? [{ id: 'build', stage: 'build', argv: BUILD, timeoutMs: 600_000 }] : [],
+    steps: scriptOf(facts, 'build') === null ? [buildStep('build', BUILD)] : [],
     // Some versions install TypeScript at startup to read the configuration.
     keepsDevelopmentPackages: firstTracked(facts, CONFIGS)?.endsWith('ts') === true,
     scratch: ['.next/cache'],

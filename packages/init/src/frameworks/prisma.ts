@@ -4,6 +4,7 @@ import { dependsOn, scriptOf } from '../guess/manifest.ts';
 import { sqliteFile } from '../guess/sqlite-file.ts';
 import type { Doubt } from '../model.ts';
 import { databaseAt } from '../postgres/database.ts';
+import { buildStep } from '../stacks/stack.ts';
 import type { Framework } from './framework.ts';
 
 const CLI = ['node', 'node_modules/prisma/build/index.js'] as const;
@@ -32,7 +33,7 @@ export const prisma: Framework = {
     const server = match?.[1]?.startsWith('postgres') ? databaseAt(facts, urls, where, wishes) : null;
     const kept = match?.[1] === 'sqlite' ? sqliteFile({ variable, literal, prefix: 'file:', where }) : server;
     const generates = ['build', 'postinstall'].some((name) => scriptOf(facts, name)?.includes('prisma generate'));
-    const generate = { id: 'generate', stage: 'build', argv: [...CLI, 'generate'], timeoutMs: 600_000 } as const;
+    const generate = buildStep('generate', [...CLI, 'generate']);
     const built = { steps: generates ? [] : [generate], keepsDevelopmentPackages: true, postgres: null };
     if (kept === null && !wishes.hasServer) return { ...built, doubts: [elsewhere(where)] };
     const migration = facts.tracked.find((path) => path.endsWith('/migration.sql'));

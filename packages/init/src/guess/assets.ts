@@ -3,7 +3,7 @@ import { CHORES, evidence, type Facts, firstTracked, sources } from '../facts.ts
 import { next } from '../frameworks/next.ts';
 import { type BuildStep, declaredFact, type Language, suspicion } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
-import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
+import { buildStep, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { manifestOf, scriptOf } from './manifest.ts';
 import { factsIn, stepIn } from './subfolder.ts';
 
@@ -68,5 +68,5 @@ export function pruneStep(facts: Facts, language: Language, front: Facts): reado
   const code = sources(facts).filter(({ path }) => /\.(?:py|go)$/.test(path));
   if ((language === 'node' && front.workspace !== undefined) || evidence(code, /node_modules/) !== null) return [];
   const cwd = front.workspace?.root.path ?? '.';
-  return [{ id: 'node-prune', stage: 'build', argv: ['node', '-e', REMOVE], cwd, timeoutMs: 600_000 }];
+  return [buildStep('node-prune', ['node', '-e', REMOVE], { cwd })];
 }

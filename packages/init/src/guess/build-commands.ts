@@ -1,16 +1,12 @@
 import { type BuildStep, declaredFact, type Guess } from '../model.ts';
+import { buildStep } from '../stacks/stack.ts';
+import { type BuildCommand } from './started.ts';
 
 /** A command and the `&&` or `;` after it, if it has no other shell syntax. */
 const LEADING = /\s*([\w./:=@ -]+?)\s*(&&|;)\s*/gy;
 /** Words that mark commands which write next to the code. */
 const BUILDS =
   /(?<=^| )(?:collectstatic|compilemessages|compress|compile|build|assets:precompile|tsc|(?<=prisma )generate)(?= |$)/;
-
-export interface BuildCommand {
-  readonly command: string;
-  /** A `;` follows the command, so the shell would ignore its failure. */
-  readonly mayFail: boolean;
-}
 
 /** Removes the build commands from a start line, because a release is read-only when it starts. */
 export function withoutBuilds(line: string): { readonly line: string; readonly builds: readonly BuildCommand[] } {
@@ -35,13 +31,8 @@ export function stepsOfBuilds(
   const words = new Set(known.flatMap(({ argv }) => argv.join(' ').split(' ')));
   const steps = builds
     .filter(({ command }) => !words.has(BUILDS.exec(command)?.[0] ?? ''))
-    .map(
-      ({ command, mayFail }, at): BuildStep => ({
-        id: `prepare-${at + 1}`,
-        stage: 'build',
-        argv: ['sh', '-c', `PATH="${path}"; ${command}${mayFail ? ' || true' : ''}`],
-        timeoutMs: 600_000,
-      }),
+    .map(({ command, mayFail }, at) =>
+      buildStep(`prepare-${at + 1}`, ['sh', '-c', `PATH="${path}"; ${command}${mayFail ? ' || true' : ''}`]),
     );
   const because = 'it writes beside the code, and a release is read-only';
   const guesses = builds.map(({ command }) => declaredFact(`${command} belongs to the build, not the start`, because));

@@ -46,3 +46,8 @@ export function dependenciesOf(facts: Facts): readonly NamedPackage[] {
 
 export const findDependency = (facts: Facts, name: RegExp): NamedPackage | null =>
   dependenciesOf(facts).find((one) => name.test(one.name)) ?? null;
+
+export function dependencySign(facts: Facts, names: RegExp): string | null {
+  const found = findDependency(facts, names);
+  return found && `${found.where} needs ${found.name}`;
+}

@@ -1,7 +1,7 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
 import { declaredFact, type Guess, type ProposedLaunch } from '../model.ts';
-import { findDependency } from './dependencies.ts';
-import { manifestOf } from './manifest.ts';
+import { dependencySign } from './dependencies.ts';
+import { dependsOn } from './manifest.ts';
 
 const FILES = ['manage.py', 'alembic.ini', 'db/schema.rb', 'prisma/schema.prisma'];
 const PACKAGES = ['knex', 'prisma', '@prisma/client', 'drizzle-orm', 'sequelize', 'typeorm', 'umzug'];
@@ -18,12 +18,10 @@ export function guessMigrations(
   facts: Facts,
   { service, artifacts }: Pick<ProposedLaunch, 'service' | 'artifacts'>,
 ): { readonly migrations: keyof typeof WHAT; readonly guess: Guess } | null {
-  const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
-  const used = PACKAGES.find((name) => name in dependencies || name in devDependencies);
+  const used = PACKAGES.find((name) => dependsOn(facts, name));
   const file = firstTracked(facts, FILES);
-  const tool =
-    used === undefined ? findDependency(facts, /flyway|liquibase|-data-jpa$/) : { name: used, where: 'package.json' };
-  const because = tool === null ? file && `${file} is there` : `${tool.where} needs ${tool.name}`;
+  const tool = used ? `package.json needs ${used}` : dependencySign(facts, /flyway|liquibase|-data-jpa$/);
+  const because = tool ?? (file && `${file} is there`);
   if (because === null) return null;
   // Django never migrates at startup, unless a start script does it.
   const isWhole = artifacts.some(({ id, path }) => id === service.artifact && path === '.');

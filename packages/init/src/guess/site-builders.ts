@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import { type BuildStep, type Doubt, declaredFact, type Guess } from '../model.ts';
 import { joined } from '../paths.ts';
-import { manifestOf } from './manifest.ts';
+import { dependsOn, scriptOf } from './manifest.ts';
 
 /** A site generator that the repository uses. */
 export interface SiteBuilder {
@@ -17,7 +17,8 @@ export interface SiteBuilder {
   readonly doubts: readonly Doubt[];
 }
 
-const configsOf = (name: string): string[] => ['js', 'mjs', 'cjs', 'ts', 'mts'].map((ending) => `${name}.${ending}`);
+export const configsOf = (name: string): string[] =>
+  ['js', 'mjs', 'cjs', 'ts', 'mts'].map((ending) => `${name}.${ending}`);
 const HUGO_CONFIGS = ['hugo', 'config/_default/hugo', 'config', 'config/_default/config'].flatMap((name) =>
   ['toml', 'yaml', 'yml', 'json'].map((ending) => `${name}.${ending}`),
 );
@@ -48,13 +49,10 @@ const BUILDERS = [
 ] as const;
 
 export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuilder | null {
-  const manifest = manifestOf(facts);
-  const packages = { ...manifest?.dependencies, ...manifest?.devDependencies };
-  const build = manifest?.scripts?.['build'];
-  const script = typeof build === 'string' ? build : '';
+  const script = scriptOf(facts, 'build') ?? '';
   // Many projects use VitePress only for their documentation.
   const uses = (name: string): boolean =>
-    Object.hasOwn(packages, name) && (name !== 'vitepress' || /^$|vitepress/.test(script));
+    dependsOn(facts, name) !== null && (name !== 'vitepress' || /^$|vitepress/.test(script));
   const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : uses(name)));
   if (builder === undefined) return null;
   const { name } = builder;

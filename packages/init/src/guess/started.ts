@@ -1,7 +1,12 @@
 import { type Facts, isTracked, textOf } from '../facts.ts';
 import type { Doubt, Language, ProposedLaunch } from '../model.ts';
-import type { BuildCommand } from './build-commands.ts';
 import type { CommandLine } from './split-command.ts';
+
+export interface BuildCommand {
+  readonly command: string;
+  /** A `;` follows the command, so the shell would ignore its failure. */
+  readonly mayFail: boolean;
+}
 
 /** What a command line starts, as a recipe declares it. */
 export interface Started {

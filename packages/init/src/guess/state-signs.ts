@@ -1,7 +1,7 @@
 import { declaredOf, isComplete } from '../declared/index.ts';
 import { anyOf, evidence, type Facts, type SourceText, sources, textOf } from '../facts.ts';
 import type { Doubt, Store } from '../model.ts';
-import { dependenciesOf, findDependency } from './dependencies.ts';
+import { dependenciesOf, dependencySign, findDependency } from './dependencies.ts';
 
 /** Matches package names in any language. `*` matches any text. */
 const packages = (...lists: readonly string[]): RegExp =>
@@ -39,15 +39,10 @@ const code = (facts: Facts): readonly SourceText[] => [
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
 ];
 
-const named = (facts: Facts, names: RegExp): string | null => {
-  const found = findDependency(facts, names);
-  return found === null ? null : `${found.where} needs ${found.name}`;
-};
-
 /** The evidence that the program uses SQLite. */
 export function sqliteSign(facts: Facts): string | null {
   const found = evidence(code(facts), SQLITE_CODE);
-  return found === null ? named(facts, SQLITE_PACKAGES) : `${found.where} uses SQLite`;
+  return found === null ? dependencySign(facts, SQLITE_PACKAGES) : `${found.where} uses SQLite`;
 }
 
 /** go.mod also lists indirect dependencies. Such a driver counts only if a source imports it. */
@@ -71,7 +66,7 @@ export function serverSigns(facts: Facts): readonly { name: string; because: str
       ? `${declared.where} names it`
       : isComplete(facts) || isIndirect(facts, drivers)
         ? null
-        : named(facts, drivers);
+        : dependencySign(facts, drivers);
     return because === null ? [] : [{ name, because, isDeclared: declared !== undefined }];
   });
 }
@@ -92,11 +87,9 @@ export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres
 }
 
 function extensionDoubts(facts: Facts): readonly Doubt[] {
-  const { name, where } = findDependency(facts, /postgis|pgvector|geoalchemy|timescale/) ?? {};
+  const sign = dependencySign(facts, /postgis|pgvector|geoalchemy|timescale/);
   const remedy = 'Install it, and create it in template1 before the first deployment: docs/guides/postgres.md.';
-  return name === undefined
-    ? []
-    : [{ what: `it may need an extension of PostgreSQL (${where} needs ${name})`, remedy }];
+  return sign === null ? [] : [{ what: `it may need an extension of PostgreSQL (${sign})`, remedy }];
 }
 
 export const serverDoubt = ({ name, because }: { readonly name: string; readonly because: string }): Doubt => ({

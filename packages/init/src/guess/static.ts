@@ -1,19 +1,11 @@
 import { type Facts, firstTracked, isTracked } from '../facts.ts';
-import {
-  type BuildStep,
-  type Doubt,
-  declaredFact,
-  type ProposedLaunch,
-  type ProposedSite,
-  type Wishes,
-} from '../model.ts';
+import { type Doubt, declaredFact, type ProposedLaunch, type ProposedSite, type Wishes } from '../model.ts';
 import { npmSteps } from '../stacks/node/steps.ts';
-import { NO_STEPS, type StackBuild } from '../stacks/stack.ts';
+import { buildStep, NO_STEPS, type StackBuild } from '../stacks/stack.ts';
 import { listens } from './health.ts';
 import { manifestOf } from './manifest.ts';
 import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts';
 
-const BUILD_MS = 600_000;
 const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 
 /** A static site, committed or built. `service` is the proposal that the repository would otherwise get. */
@@ -83,7 +75,7 @@ function onlyBuildsSite(
 function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): StackBuild {
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');
-  const own: BuildStep[] = isBuilt ? [] : [{ id: 'build', stage: 'build', argv, timeoutMs: BUILD_MS }];
+  const own = isBuilt ? [] : [buildStep('build', argv)];
   const runs = own.map(() => declaredFact(`step "build" runs ${argv.join(' ')}`, `${name} builds the site`));
   return {
     ...packages,

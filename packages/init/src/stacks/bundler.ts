@@ -2,7 +2,7 @@ import { type Facts, firstTracked, isTracked, textOf } from '../facts.ts';
 import { findDependency } from '../guess/dependencies.ts';
 import { cached, type InstallCache, uncached } from '../guess/install-cache.ts';
 import { ALONE, type Started } from '../guess/started.ts';
-import { type BuildStep, type Doubt, declaredFact } from '../model.ts';
+import { type Doubt, declaredFact } from '../model.ts';
 import {
   type BuildNeeds,
   buildStep,
@@ -13,7 +13,6 @@ import {
   unlocked,
 } from './stack.ts';
 
-const INSTALL_MS = 1_200_000;
 const GEMS = 'vendor/bundle';
 /** Bundler writes a binstub here for each executable of a gem. A service needs such a file in its artifact. */
 const PROGRAMS = 'vendor/bin';
@@ -71,14 +70,13 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     BUNDLE_WITHOUT: 'development:test',
   };
   const { cache, guess } = isSystem ? uncached('they are the gems of the machine') : cacheOf(facts);
-  const step = (id: string, ...argv: BuildStep['argv']) => buildStep(id, argv, { timeoutMs: INSTALL_MS });
   const paths = commands.map(({ service }) => (service.becomes ?? service).path ?? '');
   const needsPrograms = paths.some((path) => path.startsWith(PROGRAMS));
   const why = 'where Bundler finds the gems of the build';
   return {
     steps: [
-      { ...step('install', 'bundle', 'install'), ...(cache === null ? {} : { cache }) },
-      ...(needsPrograms ? [step('programs', 'bundle', 'binstubs', '--all', '--path', PROGRAMS)] : []),
+      buildStep('install', ['bundle', 'install'], cache ? { cache } : {}),
+      ...(needsPrograms ? [buildStep('programs', ['bundle', 'binstubs', '--all', '--path', PROGRAMS])] : []),
     ],
     buildVariables: { ...settings, LANG: 'C.UTF-8' },
     variables: [

@@ -49,13 +49,10 @@ export interface BuildNeeds {
   readonly tests: boolean;
 }
 
-export interface GuessedSteps {
+export interface StackBuild {
   readonly steps: readonly BuildStep[];
   readonly guesses: readonly Guess[];
   readonly doubts: readonly Doubt[];
-}
-
-export interface StackBuild extends GuessedSteps {
   /** Defaults to the whole directory, as the artifact `app`. */
   readonly artifacts?: ProposedLaunch['artifacts'];
   /** Environment variables for the running program. */
@@ -82,4 +79,4 @@ export const unlocked = (lockfile: string, command: string): Doubt => ({
   remedy: `Run ${command}, commit ${lockfile}, and run idunn init again.`,
 });
 
-export const NO_STEPS: GuessedSteps = { steps: [], guesses: [], doubts: [] };
+export const NO_STEPS: StackBuild = { steps: [], guesses: [], doubts: [] };

@@ -4,7 +4,7 @@ import type { Facts } from '../facts.ts';
 import type { Proposal, Wishes } from '../model.ts';
 import { proposeAny } from '../propose.ts';
 import { readSources } from '../read-sources.ts';
-import { doubtsOf, type Files } from './proposed.ts';
+import { doubtsOf, type Files, plainFacts } from './proposed.ts';
 
 export const WISHES: Wishes = { target: 'shop', health: null, tcp: false, stores: [], embedded: false, start: [] };
 export const NODE: Files = {
@@ -23,16 +23,8 @@ export async function factsOf(all: Files, untracked: Files = {}, chosen: readonl
   };
   const executable = tracked.filter((path) => files[path]?.startsWith('#!'));
   return {
+    ...plainFacts(all),
     repository: '/srv/shop',
-    prefix: '',
-    commit: 'a'.repeat(40),
-    ref: 'refs/heads/main',
-    remote: null,
-    tracked,
-    untracked: [],
-    programs: {},
-    network: [],
-    controlGroups: true,
     ...(await readSources({
       prefix: '',
       tracked,

@@ -1,29 +1,27 @@
 import assert from 'node:assert/strict';
 import type { Facts } from '../facts.ts';
-import type { Proposal, Wishes } from '../model.ts';
+import { NO_WISHES, type Proposal, type Wishes } from '../model.ts';
 import { propose } from '../propose.ts';
 
 export type Files = Readonly<Record<string, string>>;
 
+export const plainFacts = (files: Files): Facts => ({
+  repository: '/srv/app',
+  prefix: '',
+  commit: 'a'.repeat(40),
+  ref: 'refs/heads/main',
+  remote: null,
+  tracked: Object.keys(files),
+  untracked: [],
+  texts: Object.entries(files).map(([path, text]) => ({ path, text })),
+  programs: {},
+  network: [],
+  controlGroups: true,
+});
+
 /** What `init` proposes for a repository of these files. */
 export function proposedFor(files: Files, wishes: Partial<Wishes> = {}, facts: Partial<Facts> = {}): Proposal {
-  const answer = propose(
-    {
-      repository: '/srv/app',
-      prefix: '',
-      commit: '0'.repeat(40),
-      ref: 'refs/heads/main',
-      remote: null,
-      tracked: Object.keys(files),
-      untracked: [],
-      texts: Object.entries(files).map(([path, text]) => ({ path, text })),
-      programs: {},
-      network: [],
-      controlGroups: true,
-      ...facts,
-    },
-    { target: 'app', health: null, tcp: false, stores: [], embedded: false, start: [], ...wishes },
-  );
+  const answer = propose({ ...plainFacts(files), ...facts }, { ...NO_WISHES, target: 'app', ...wishes });
   assert.ok(answer.ok, JSON.stringify(answer));
   return answer.value;
 }

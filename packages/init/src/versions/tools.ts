@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { compareToolVersions, SERVERS, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { satisfies, singleVersion } from '@idunn/kernel/versions';
 import { type Facts, textOf } from '../facts.ts';
-import { type AnyProposal, declaredFact } from '../model.ts';
+import { type AnyProposal, declaredFact, type ProposedService } from '../model.ts';
 import { packageManager } from '../stacks/node/managers.ts';
 import { namedVersions } from './named.ts';
 
@@ -38,13 +38,17 @@ const RUNS_ON: Readonly<Record<string, ToolName>> = {
 export const toolOf = (program: string): ToolName | undefined =>
   TOOL_NAMES.find((name) => !(name in SERVERS) && TOOL_PROGRAMS[name].some((one) => one === program));
 
+export function startedPrograms(proposal: AnyProposal): readonly ProposedService[] {
+  if (proposal.kind === 'static') return [];
+  const further = [...proposal.processes, proposal.releaseCommand ?? []].flat();
+  return [proposal.service, ...further.map(({ program }) => program)];
+}
+
 /** The programs that a proposal starts, also by a shell's command line. */
 export function programsOf(proposal: AnyProposal): readonly string[] {
-  const further = proposal.kind === 'static' ? [] : [...proposal.processes, proposal.releaseCommand ?? []].flat();
-  const started = proposal.kind === 'static' ? [] : [proposal.service, ...further.map(({ program }) => program)];
   const commands = [
     ...proposal.steps.map(({ argv }) => argv),
-    ...started.flatMap((one) => [
+    ...startedPrograms(proposal).flatMap((one) => [
       [one.interpreter ?? '', ...(one.interpreterArgs ?? [])],
       [one.becomes?.interpreter ?? ''],
     ]),

@@ -3,9 +3,9 @@ import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
-import { programsOf, toolOf } from '../versions/tools.ts';
+import { programsOf, startedPrograms, toolOf } from '../versions/tools.ts';
 import { RECIPE } from './recipe.ts';
-import { comment, guessLine, keyOf, listOf, paragraphs, quoted, wordOf } from './toml.ts';
+import { comment, guessLine, keyOf, lines, listOf, paragraphs, quoted, setting } from './toml.ts';
 
 /** What the machine and the fleet add to a proposal. */
 export interface BindingResources {
@@ -53,11 +53,10 @@ export function bindingText(
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))]
     .filter(isOwn)
     .map((name) => [name, where(name)] as const);
-  const allowed = programs.map(([name, file]) => `${keyOf(name)} = ${quoted(file)}`).join(', ');
-  const further = [...(service?.processes ?? []), ...(service?.releaseCommand ? [service.releaseCommand] : [])];
-  const started = service === null ? [] : [service.service, ...further.map(({ program }) => program)];
   const interpreters = [
-    ...new Set(started.flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat())),
+    ...new Set(
+      startedPrograms(proposal).flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat()),
+    ),
   ];
   const path = searchPath(facts, [...interpreters, 'node', ...programsOf(proposal)].filter(isOwn));
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
@@ -66,35 +65,31 @@ export function bindingText(
       `What ${target} is granted on this machine: its source, its programs, its state, its ports.\nWritten by ` +
         'idunn init; all fields: docs/reference/binding.md. Read again by every idunn plan and idunn up.',
     ),
-    [
+    lines(
       'schema = "idunn.binding/v1"',
-      `target = ${quoted(target)}`,
-      ...(cluster === undefined ? [] : [`node = ${quoted(cluster.node)}`]),
-      ...(cluster === undefined || cluster.replicas === 1 ? [] : [`replicas = ${cluster.replicas}`]),
-      ...(tools.length === 0
-        ? []
-        : ['# Idunn installs these, in the versions that the recipe names.', `tools = ${listOf(tools)}`]),
-      ...(capabilities.length === 0 ? [] : [`capabilities = ${listOf(capabilities.map(({ name }) => name))}`]),
-    ].join('\n'),
-    [
+      setting('target', target),
+      setting('node', cluster?.node),
+      cluster?.replicas !== 1 && setting('replicas', cluster?.replicas),
+      setting('tools', tools, 'Idunn installs these, in the versions that the recipe names.'),
+      capabilities.length > 0 && `capabilities = ${listOf(capabilities.map(({ name }) => name))}`,
+    ),
+    lines(
       ...(place.push === true ? pushedSource(target) : originSource(target, facts)),
       ...(place.access ?? []),
-      '# Only this commit and what descends from it is ever deployed.',
-      `minimum_revision = ${quoted(facts.commit)}`,
-      `recipe = ${quoted(posix.join(facts.prefix, RECIPE))}`,
-    ].join('\n'),
+      setting('minimum_revision', facts.commit, 'Only this commit and what descends from it is ever deployed.'),
+      setting('recipe', posix.join(facts.prefix, RECIPE)),
+    ),
     steps.length === 0
       ? null
-      : [
+      : lines(
           '# The only programs that steps may start. Steps run on this machine, never as root.',
-          ...(registries.length === 0
-            ? []
-            : [`# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`]),
+          registries.length > 0 &&
+            `# They download from ${registries.join(', ')}. To allow only that, see docs/guides/builds.md.`,
           '[runner.build]',
           'kind = "host-native"',
-          ...(allowed === '' ? [] : [`allowed_programs = { ${allowed} }`]),
-          `environment = { ${environment.map(([name, value]) => `${name} = ${quoted(value)}`).join(', ')} }`,
-        ].join('\n'),
+          setting('allowed_programs', Object.fromEntries(programs)),
+          setting('environment', Object.fromEntries(environment)),
+        ),
     service?.image === undefined ? null : imageRunnerText(service.image, facts),
     ...interpreters
       .filter(isOwn)
@@ -127,17 +122,16 @@ export const environmentText = (
 ): readonly (string | null)[] => [
   variables.length + open.length === 0
     ? null
-    : [
+    : lines(
         '[environment]',
         ...variables.flatMap(({ name, value, why, isSecret, isGuess }) => [
           ...(isGuess === true ? guessLine(why) : [comment(why)]),
-          `${name} = ${isSecret === true ? `{ secret = ${quoted(name)} }` : wordOf(value)}`,
+          setting(name, isSecret === true ? { secret: name } : value),
         ]),
-        ...(open.length === 0
-          ? []
-          : ['# The program may read these too. Set one with idunn env set, and a password or key with --secret.']),
+        open.length > 0 &&
+          '# The program may read these too. Set one with idunn env set, and a password or key with --secret.',
         ...open.map(({ name, where: read }) => comment(`${name} = ""  (${read})`)),
-      ].join('\n'),
+      ),
   ...variables
     .filter(({ isGenerated }) => isGenerated === true)
     .map(({ name }) => `${GENERATED}\n[secret.${keyOf(name)}]\nstored = true\ngenerate = true`),
@@ -146,22 +140,18 @@ export const environmentText = (
 export function routeText(place: BindingResources, isStream: boolean): readonly (string | null)[] {
   const { domain: domains = [], cluster } = place;
   return [
-    [
+    lines(
       '# The stable address that clients connect to.',
       '[route]',
-      ...(isStream ? ['protocol = "tcp"'] : []),
+      isStream && 'protocol = "tcp"',
       `listen = { host = "${domains.length === 0 ? (place.host ?? '127.0.0.1') : '0.0.0.0'}", port = ${place.port} }`,
-      ...(domains.length === 0 ? [] : [`names = ${listOf(domains)}`, 'redirect = { host = "0.0.0.0", port = 80 }']),
-      ...(domains.length === 0 && cluster?.names.length ? [`names = ${listOf(cluster.names)}`] : []),
-      ...(place.prefix === undefined ? [] : [`prefixes = ${listOf(place.prefix)}`]),
-      ...(place.stripPrefix === true ? ['strip_prefix = true'] : []),
-      ...(isStream
-        ? []
-        : [
-            '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
-            `trusted_proxies = ${listOf(place.trustsLoopback === true ? ['127.0.0.1', '::1'] : [])}`,
-          ]),
-    ].join('\n'),
+      setting('names', domains.length > 0 ? domains : cluster?.names),
+      domains.length > 0 && 'redirect = { host = "0.0.0.0", port = 80 }',
+      setting('prefixes', place.prefix),
+      place.stripPrefix && 'strip_prefix = true',
+      !isStream && '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
+      !isStream && `trusted_proxies = ${listOf(place.trustsLoopback === true ? ['127.0.0.1', '::1'] : [])}`,
+    ),
     domains.length === 0
       ? null
       : '# Each name gets a certificate from the authority under [acme] of fleet.toml.\n[route.tls]\nacme = true',
@@ -246,20 +236,19 @@ function workloadText(
   { singleProcess, image }: Proposal,
   { users: [user, alternate] = [] }: BindingResources,
 ): string | null {
-  const lines = [
-    ...(image === undefined ? [] : ['driver = "container"']),
-    ...(image?.needsRoot ? ['container_root = "mapped"'] : []),
-    ...(user === undefined ? [] : ['# Whom the program runs as: docs/guides/isolation.md.', `user = ${quoted(user)}`]),
-    ...(alternate === undefined || image?.needsRoot ? [] : [`alternate_user = ${quoted(alternate)}`]),
-    ...(singleProcess
-      ? [
-          '# Declares that the program never starts another process. This replaces a control group, which this',
-          '# machine does not let Idunn create. Remove it if it is not true.',
-          'single_process = true',
-        ]
-      : []),
-  ];
-  return lines.length === 0 ? null : ['[workload]', ...lines].join('\n');
+  const settings = lines(
+    image && 'driver = "container"',
+    image?.needsRoot && 'container_root = "mapped"',
+    setting('user', user, 'Whom the program runs as: docs/guides/isolation.md.'),
+    !image?.needsRoot && setting('alternate_user', alternate),
+    singleProcess &&
+      lines(
+        '# Declares that the program never starts another process. This replaces a control group, which this',
+        '# machine does not let Idunn create. Remove it if it is not true.',
+        'single_process = true',
+      ),
+  );
+  return settings === '' ? null : lines('[workload]', settings);
 }
 
 const pushedSource = (target: string): readonly string[] => [

@@ -10,8 +10,17 @@ import {
   routeText,
   stateText,
 } from './binding.ts';
-import { sectionsOf, type TomlSection, textOfSections, valueIn, withKey, withSection } from './sections.ts';
-import { comment, listOf, paragraphs, quoted } from './toml.ts';
+import {
+  sectionsOf,
+  type TomlSection,
+  textOfSections,
+  tomlOrEmpty,
+  valueAt,
+  valueIn,
+  withKey,
+  withSection,
+} from './sections.ts';
+import { comment, lines, listOf, paragraphs, quoted, setting } from './toml.ts';
 
 /** What is known of a ready-made image. Each plan reads from the image what is left out here. */
 export interface ImageService {
@@ -106,13 +115,7 @@ export function withRecipe(binding: string, change: (recipe: string) => string):
   return textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
 }
 
-export function hasImage(binding: string): boolean {
-  try {
-    return valueIn(sectionsOf(binding), 'source', 'image') !== undefined;
-  } catch {
-    return false;
-  }
-}
+export const hasImage = (binding: string): boolean => valueAt(tomlOrEmpty(binding), ['source', 'image']) !== undefined;
 
 /** Changes in an image's binding what `service` names, and its route if `isRouted`. All other lines stay. */
 export function withImage(binding: string, service: ImageService, place: BindingResources, isRouted: boolean): string {
@@ -156,8 +159,6 @@ const BACK_UP_FIRST = `
 backup_on_deploy = true
 backup_in_parts = true`;
 
-const lines = (...all: readonly (string | false | undefined)[]): string => all.filter(Boolean).join('\n');
-
 type MountedStore = Store & { readonly mount: string };
 
 /** A store for each directory of a container, named as a plan would name it, and unlike all `taken` names. */
@@ -168,16 +169,17 @@ export const volumeStores = (
   volumes.reduce<MountedStore[]>((all, one) => [...all, volumeStore(one, [...taken, ...all.map(({ id }) => id)])], []);
 
 function recipeOf({ port, entrypoint, args, asked = [], health }: ImageService, kept: readonly MountedStore[]): string {
+  const required = asked.map(({ name }) => name);
   const stores = kept.map(({ id, mount }) =>
     lines('[[state.store]]', `id = "${id}"`, 'kind = "files"', `path = "${id}"`, `mount = ${quoted(mount)}`),
   );
   return paragraphs([
     lines(
       '[service]',
-      port !== undefined && `port = ${port}`,
-      entrypoint?.[0] !== undefined && `entrypoint = ${listOf(entrypoint)}`,
-      args?.[0] !== undefined && `args = ${listOf(args)}`,
-      asked.length > 0 && `required_environment = ${listOf(asked.map(({ name }) => name))}`,
+      setting('port', port),
+      setting('entrypoint', entrypoint),
+      setting('args', args),
+      setting('required_environment', required),
     ),
     health === undefined
       ? null

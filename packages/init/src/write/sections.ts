@@ -1,7 +1,7 @@
 // A TOML file as a list of tables, which gives the same text back. Edits therefore keep a person's lines and comments.
 import { parse } from 'smol-toml';
 import { type AST, parseTOML } from 'toml-eslint-parser';
-import { keyOf, quoted } from './toml.ts';
+import { inline, keyOf } from './toml.ts';
 
 export interface TomlEntry {
   readonly key: string;
@@ -19,6 +19,8 @@ export interface TomlSection {
   readonly header: string;
   readonly entries: readonly TomlEntry[];
 }
+
+type Sections = readonly TomlSection[];
 
 /** The section that holds the comments at the end of the file. */
 const END = '#end';
@@ -55,6 +57,15 @@ export function sectionsOf(given: string): readonly TomlSection[] {
   return [{ name: '', lead: '', header: '', entries: top }, ...tables, end];
 }
 
+/** Empty if the text is not TOML. */
+export function tomlOrEmpty(text: string): Readonly<Record<string, unknown>> {
+  try {
+    return parse(text, { integersAsBigInt: 'asNeeded' });
+  } catch {
+    return {};
+  }
+}
+
 export const valueAt = (document: unknown, path: readonly (string | number)[]): unknown =>
   path.reduce((value, part) => (value as Record<string | number, unknown> | undefined)?.[part], document);
 
@@ -62,11 +73,7 @@ export const textOfSections = (sections: readonly TomlSection[]): string =>
   sections.map((one) => one.lead + one.header + one.entries.map(({ lead, text }) => lead + text).join('')).join('');
 
 /** Puts a section after the one named, and after the tables below that one. Without such a one it goes last. */
-export function withSection(
-  sections: readonly TomlSection[],
-  section: TomlSection,
-  isBefore: (name: string) => boolean,
-): readonly TomlSection[] {
+export function withSection(sections: Sections, section: TomlSection, isBefore: (name: string) => boolean): Sections {
   const parent = sections.findLast(({ name }) => isBefore(name))?.name;
   const at = sections.findLastIndex(({ name }) => name === parent || name.startsWith(`${parent}.`));
   return sections.toSpliced(parent === undefined ? -1 : at + 1, 0, section);
@@ -81,15 +88,6 @@ export const entryFor = (key: string, value: unknown, lead: string): TomlEntry =
 
 export const isTable = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-
-function inline(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
-  if (!isTable(value)) return typeof value === 'string' ? quoted(value) : String(value);
-  const pairs = Object.entries(value).map(([key, one]) => `${keyOf(key)} = ${inline(one)}`);
-  return `{ ${pairs.join(', ')} }`;
-}
-
-type Sections = readonly TomlSection[];
 
 export const valueIn = (sections: Sections, section: string, key: string): unknown =>
   sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;

@@ -3,7 +3,7 @@ import { GUESS_MARK } from '@idunn/kernel';
 import { DEFAULTS_NAME, type FilledFile, withDefaults } from '@idunn/kernel/defaults';
 import { parse } from 'smol-toml';
 import { RECIPE } from './recipe.ts';
-import { sectionsOf, type TomlSection, textOfSections, valueAt, withKey } from './sections.ts';
+import { sectionsOf, type TomlSection, textOfSections, tomlOrEmpty, valueAt, withKey } from './sections.ts';
 
 const DOCS = 'docs/reference/defaults.md';
 const OF_RECIPE = `# The usual settings for steps, the release and the route: ${DOCS}.\n`;
@@ -31,7 +31,7 @@ const unproposed = (sections: readonly TomlSection[]): FilledFile['implied'] =>
 export function shortened(text: string, existing: string | null = null): string {
   const file = parse(text);
   const isServer = valueAt(file, ['source', 'server']) !== undefined;
-  if (text === '' || isServer || (existing && !namesDefaults(existing))) return text;
+  if (text === '' || isServer || (existing && !('defaults' in tomlOrEmpty(existing)))) return text;
   let sections = withKey(sectionsOf(text), '', 'defaults', DEFAULTS_NAME, 'source' in file ? OF_BINDING : OF_RECIPE);
   // These two are defaults of every file.
   if (valueAt(file, ['source', 'recipe']) === RECIPE) sections = withKey(sections, 'source', 'recipe', null, '');
@@ -53,12 +53,4 @@ export function shortened(text: string, existing: string | null = null): string 
     for (const { key } of header === '' ? [] : entries) takeIfSame(withKey(sections, name, key, null, ''));
   }
   return textOfSections(sections);
-}
-
-function namesDefaults(text: string): boolean {
-  try {
-    return 'defaults' in parse(text);
-  } catch {
-    return false;
-  }
 }

@@ -4,10 +4,24 @@ import type { ProposedArgument } from '../model.ts';
 /** Quotes a TOML string. JSON's escapes are valid in TOML. */
 export const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', '\\u007f');
 
-export const wordOf = (word: ProposedArgument): string =>
-  typeof word === 'string' ? quoted(word) : `{ slot = ${quoted(word.slot)} }`;
+/** Formats a value on one line. */
+export function inline(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
+  if (typeof value !== 'object' || value === null) return typeof value === 'string' ? quoted(value) : String(value);
+  const pairs = Object.entries(value).map(([key, one]) => `${keyOf(key)} = ${inline(one)}`);
+  return `{ ${pairs.join(', ')} }`;
+}
 
-export const listOf = (words: readonly ProposedArgument[]): string => `[${words.map(wordOf).join(', ')}]`;
+export const listOf = (words: readonly ProposedArgument[]): string => inline(words);
+
+/** Joins the lines of a paragraph, omitting absent ones. */
+export const lines = (...all: readonly (string | false | null | undefined)[]): string => all.filter(Boolean).join('\n');
+
+/** A key with its value, below its explanation. Empty if the value is absent or has no items. */
+export function setting(key: string, value: string | number | object | null | undefined, explanation?: string): string {
+  const isAbsent = value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0);
+  return isAbsent ? '' : lines(explanation && comment(explanation), `${key} = ${inline(value)}`);
+}
 
 /** Formats text as a comment, with `#` at the start of each line. */
 export const comment = (text: string): string =>

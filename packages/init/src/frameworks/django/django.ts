@@ -84,7 +84,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     { lines: postgres?.lines ?? [] },
     debug(facts, settings),
     secretKey(settings),
-    allowedHosts(settings, wishes),
+    allowedHosts(facts, settings, wishes),
     redirects(settings, wishes.health ?? health?.path ?? '/'),
     uploads(facts),
     ...(hasStatic ? [staticFiles(settings, isCollected)] : []),

@@ -1,17 +1,15 @@
 import { publicKey } from '../../asked.ts';
-import { declaredOf } from '../../declared/index.ts';
+import { settled } from '../../compose/interpolate.ts';
+import { declaredOf, deploymentOf } from '../../declared/index.ts';
 import { evidence, type Facts } from '../../facts.ts';
-import { type Doubt, declaredFact, type Guess, type Variable, type Wishes } from '../../model.ts';
+import { type Doubt, declaredFact, type Wishes } from '../../model.ts';
+import { type FrameworkSettings } from '../framework.ts';
 import { type DjangoSettings, settingOf, valuesAfter, variableOf } from './settings.ts';
 
 /** What production needs in addition to the project's settings. */
-export interface Production {
+export interface Production extends Pick<FrameworkSettings, 'variables' | 'generatedSecrets' | 'guesses' | 'doubts'> {
   /** Lines of Python that follow the import of the project's settings. */
   readonly lines: readonly string[];
-  readonly variables?: readonly Variable[];
-  readonly generatedSecrets?: readonly string[];
-  readonly guesses?: readonly Guess[];
-  readonly doubts?: readonly Doubt[];
 }
 
 export function debug(facts: Facts, settings: DjangoSettings): Production {
@@ -46,7 +44,7 @@ export function secretKey(settings: DjangoSettings): Production {
   };
 }
 
-export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes): Production {
+export function allowedHosts(facts: Facts, settings: DjangoSettings, { domains = [] }: Wishes): Production {
   const found = settingOf(settings, 'ALLOWED_HOSTS');
   const read = variableOf(found);
   const own = (found?.value ?? '').replaceAll(
@@ -64,11 +62,14 @@ export function allowedHosts(settings: DjangoSettings, { domains = [] }: Wishes)
     what: 'Django accepts any host name, and links in its emails trust the name that a client sends',
     remedy: `Publish it with idunn domain add NAME, or set ${name} with idunn env set.`,
   };
+  // A declared value has the separator that the project expects, and Idunn's own has commas. Probes use local names.
+  const declared = deploymentOf(facts).server?.service?.environment.get(name);
+  const parsed = declared?.text ? "*globals().get('ALLOWED_HOSTS', []), " : '';
+  const value = settled(declared) || domains.join() || '*';
   return {
-    // Set this even if the project reads the variable, because it may expect another separator. Probes use local names.
-    lines: [`ALLOWED_HOSTS = [*os.environ['${name}'].split(','), 'localhost', '127.0.0.1', '0.0.0.0']`],
-    variables: [{ name, value: domains.join() || '*', why: 'the host names that Django answers for' }],
-    doubts: domains.length === 0 ? [any] : [],
+    lines: [`ALLOWED_HOSTS = [${parsed}*os.environ['${name}'].split(','), 'localhost', '127.0.0.1', '0.0.0.0']`],
+    variables: [{ name, value, why: 'the host names that Django answers for' }],
+    doubts: (declared?.text || value) === '*' ? [any] : [],
   };
 }
 

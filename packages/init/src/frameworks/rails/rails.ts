@@ -2,11 +2,10 @@ import { evidence, type Facts, isTracked, sources, textOf } from '../../facts.ts
 import { findDependency } from '../../guess/dependencies.ts';
 import type { BuildStep, Doubt, Wishes } from '../../model.ts';
 import { BUILD_URL } from '../../postgres/logins.ts';
+import { buildStep } from '../../stacks/stack.ts';
 import type { Framework, FrameworkSettings } from '../framework.ts';
 import { prepareCommand } from './postgres.ts';
 import { productionSettings, railsPostgres, railsState } from './state.ts';
-
-const step = (id: string, ...argv: BuildStep['argv']): BuildStep => ({ id, stage: 'build', argv, timeoutMs: 900_000 });
 
 export const rails: Framework = {
   name: 'Rails',
@@ -52,7 +51,7 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
     },
     steps: [
       ...(redirects ? [exemptFromRedirect(wishes.health ?? health?.path ?? '/')] : []),
-      ...(hasAssets ? [step('assets', 'ruby', 'bin/rails', 'assets:precompile')] : []),
+      ...(hasAssets ? [buildStep('assets', ['ruby', 'bin/rails', 'assets:precompile'])] : []),
     ],
     ...(health === null ? {} : { health }),
     ...(migrates || wishes.hasServer ? { releaseCommand: { argv, because: 'Rails has migrations' } } : {}),
@@ -75,13 +74,12 @@ function healthOf(facts: Facts): { readonly path: string; readonly because: stri
 
 /** Probes speak plain HTTP to the program, so Rails must not redirect them. */
 const exemptFromRedirect = (path: string): BuildStep =>
-  step(
-    'settings',
+  buildStep('settings', [
     'ruby',
     '-e',
     "File.write('config/initializers/idunn.rb', ARGV[0])",
     `Rails.configuration.ssl_options[:redirect] = { exclude: ->(request) { request.path == '${path}' } }`,
-  );
+  ]);
 
 const NEEDS_HTTPS: Doubt = {
   what: 'config.force_ssl redirects every browser to HTTPS, and the route has no certificate',

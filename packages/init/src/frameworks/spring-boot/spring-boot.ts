@@ -1,5 +1,5 @@
 import type { Facts } from '../../facts.ts';
-import { findDependency } from '../../guess/dependencies.ts';
+import { dependencySign, findDependency } from '../../guess/dependencies.ts';
 import type { Variable } from '../../model.ts';
 import type { Framework } from '../framework.ts';
 import {
@@ -18,10 +18,7 @@ export const springBoot: Framework = {
   name: 'Spring Boot',
   language: 'java',
   reads: /(?:^|\/)src\/main\/resources\/application(?:-[\w-]+)?\.(?:properties|ya?ml)$/,
-  detect(facts) {
-    const found = findDependency(facts, /^spring-boot-starter/);
-    return found === null ? null : `${found.where} needs ${found.name}`;
-  },
+  detect: (facts) => dependencySign(facts, /^spring-boot-starter/),
   // Maven or Gradle knows the jar.
   starts: () => [],
   settings(facts, wishes) {

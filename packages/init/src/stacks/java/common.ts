@@ -13,8 +13,6 @@ export interface Product {
   readonly because: string;
 }
 
-export const javaStep = (id: string, argv: BuildStep['argv']): BuildStep => buildStep(id, argv, { timeoutMs: 900_000 });
-
 const OTHER_JARS = ['original-*', '*-plain.jar', '*-sources.jar', '*-javadoc.jar', '*-tests.jar'];
 
 /** A jar's name contains the project's version, so a step copies it to a fixed name that the recipe can use. */
@@ -24,7 +22,7 @@ export function oneJar(directory: string, pattern: string, because: string): Pro
     directory: `${directory}/sealed`,
     service: { path: 'app.jar', interpreterArgs: ['-jar'] },
     steps: [
-      javaStep('jar', [
+      buildStep('jar', [
         'find',
         directory,
         ...chosen,

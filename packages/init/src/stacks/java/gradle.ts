@@ -1,7 +1,7 @@
 import { CHORES, type Facts, firstTracked, isTracked, textOf } from '../../facts.ts';
 import { declaredFact } from '../../model.ts';
-import type { Stack } from '../stack.ts';
-import { javaBuild, javaStep, oneJar, type Product, startsOf } from './common.ts';
+import { buildStep, type Stack } from '../stack.ts';
+import { javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
 const MANIFESTS = ['build.gradle', 'build.gradle.kts', 'settings.gradle', 'settings.gradle.kts'];
 /** The build script of the root project, or of a subproject such as the `app` that `gradle init` makes. */
@@ -53,7 +53,7 @@ export const gradle: Stack = {
     const product = gradleProduct(facts);
     const task = product?.task ?? 'assemble';
     return javaBuild(facts, needs, product, {
-      steps: [javaStep('build', ['gradle', '--no-daemon', task, ...(needs.tests ? ['test'] : [])])],
+      steps: [buildStep('build', ['gradle', '--no-daemon', task, ...(needs.tests ? ['test'] : [])])],
       registries: ['repo.maven.apache.org', 'plugins.gradle.org', 'plugins-artifacts.gradle.org'],
       guesses: [declaredFact(`gradle ${task} builds it`, `${firstTracked(facts, MANIFESTS)} is there`)],
       doubts: [],

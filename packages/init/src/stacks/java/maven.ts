@@ -1,7 +1,7 @@
 import { CHORES, type Facts, isTracked, textOf } from '../../facts.ts';
 import { declaredFact } from '../../model.ts';
-import { NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
-import { javaBuild, javaStep, oneJar, type Product, startsOf } from './common.ts';
+import { buildStep, NO_STEPS, type Stack, type StackBuild } from '../stack.ts';
+import { javaBuild, oneJar, type Product, startsOf } from './common.ts';
 
 const FLAGS = ['--batch-mode', '--no-transfer-progress'];
 
@@ -37,7 +37,7 @@ function stepsOf(facts: Facts, tests: boolean): StackBuild {
   const module = mavenModule(facts);
   const only = module ? ['--projects', module.slice(0, -1), '--also-make'] : [];
   return {
-    steps: [javaStep('build', ['mvn', ...FLAGS, ...only, ...(tests ? [] : ['-DskipTests']), 'package'])],
+    steps: [buildStep('build', ['mvn', ...FLAGS, ...only, ...(tests ? [] : ['-DskipTests']), 'package'])],
     registries: ['repo.maven.apache.org'],
     guesses: [declaredFact('mvn package builds it', 'pom.xml is there')],
     doubts: [],

@@ -1,5 +1,4 @@
 import type { Facts } from '../../facts.ts';
-import type { BuildStep } from '../../model.ts';
 
 /** A package manager for package.json. The string arrays are arguments to its program. */
 export interface PackageManager {
@@ -22,8 +21,3 @@ export interface PackageManager {
   readonly buildVariables?: Readonly<Record<string, string>>;
   readonly registry: string;
 }
-
-export const commandOf = ({ program }: PackageManager, words: readonly string[]): BuildStep['argv'] => [
-  program,
-  ...words,
-];

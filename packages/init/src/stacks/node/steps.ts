@@ -5,7 +5,7 @@ import { manifestOf, scriptOf } from '../../guess/manifest.ts';
 import { plainWords } from '../../guess/split-command.ts';
 import { type BuildStep, type Doubt, declaredFact, type Guess } from '../../model.ts';
 import { buildStep, NO_STEPS, type StackBuild } from '../stack.ts';
-import { commandOf, type PackageManager } from './manager.ts';
+import { type PackageManager } from './manager.ts';
 import { packageManager } from './managers.ts';
 
 /** Test runners that need a browser, or that wait for changes. */
@@ -42,35 +42,30 @@ export function npmSteps(
     development && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
   const manager = packageManager(facts);
   const prune = whole && sealed === 'packages' && !hooks ? manager.prune : null;
-  const step = (id: string, argv: BuildStep['argv'], stage: BuildStep['stage'], cwd?: string): void =>
-    void steps.push(buildStep(id, argv, { stage, ...(cwd !== undefined && { cwd }) }));
+  const atRoot = workspace === undefined ? {} : { cwd: workspace.root.path };
   const installs = needs || whole;
   if (installs) {
     const { cache, guess } = installCache(facts, manager, prune !== null);
     const words = whole ? manager.whole : manager.serving;
-    const argv = commandOf(manager, manager.locked || words[0] !== 'ci' ? words : words.with(0, 'install'));
-    const more = {
-      ...(workspace === undefined ? {} : { cwd: workspace.root.path }),
-      ...(cache === null ? {} : { cache }),
-    };
-    steps.push(buildStep('install', argv, more));
-    guesses.push(declaredFact(`${argv[0]} installs the packages`, 'package.json has dependencies'), guess);
+    const own = manager.locked || words[0] !== 'ci' ? words : words.with(0, 'install');
+    steps.push(buildStep('install', [manager.program, ...own], { ...atRoot, ...(cache && { cache }) }));
+    guesses.push(declaredFact(`${manager.program} installs the packages`, 'package.json has dependencies'), guess);
   }
   const script = (id: BuildStep['stage'], command: string): void => {
     const name = id === 'build' ? buildScript : id;
     const argv = scriptCommand(facts, manager, name, command);
-    step(id, argv, id);
+    steps.push(buildStep(id, argv, { stage: id }));
     const guess = declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${name}`);
     guesses.push(id === 'build' ? { ...guess, step: id } : guess);
   };
   for (const [index, { path }] of siblings.entries()) {
     const id = `build-package-${index + 1}`;
-    step(id, commandOf(manager, ['run', 'build']), 'build', path);
+    steps.push(buildStep(id, [manager.program, 'run', 'build'], { cwd: path }));
     guesses.push({ ...declaredFact(`${path} is built first`, 'it is needed, and has scripts.build'), step: id });
   }
   if (build !== null) script('build', build);
   if (test !== null) script('test', test);
-  if (prune !== null) step('prune', commandOf(manager, prune), 'build', workspace?.root.path);
+  if (prune !== null) steps.push(buildStep('prune', [manager.program, ...prune], atRoot));
   return {
     steps,
     guesses,
@@ -105,7 +100,7 @@ function scriptCommand(facts: Facts, manager: PackageManager, name: string, comm
   // A plain `node …` command runs directly, without the package manager.
   if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];
   // `bun test` is Bun's own test runner, not the script.
-  return commandOf(manager, name === 'test' && manager.program !== 'bun' ? [name] : ['run', name]);
+  return [manager.program, ...(name === 'test' && manager.program !== 'bun' ? [name] : ['run', name])];
 }
 
 const unlocked = (manager: PackageManager): Doubt => ({

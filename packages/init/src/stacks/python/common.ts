@@ -3,7 +3,7 @@ import { type Facts, isShell, isTracked } from '../../facts.ts';
 import { ALONE, isShellName, preforks, type Started } from '../../guess/started.ts';
 import { liesAtTop, stepIn } from '../../guess/subfolder.ts';
 import type { Variable } from '../../model.ts';
-import { type BuildNeeds, buildStep, type Follow, type GuessedSteps, type Stack, type StackBuild } from '../stack.ts';
+import { type BuildNeeds, buildStep, type Follow, type Stack, type StackBuild } from '../stack.ts';
 import { addedPackages, installed } from './added.ts';
 import { projectScripts, pyprojectOf } from './requirements.ts';
 import { hasSourceRoot, listening, pythonStarts } from './starts.ts';
@@ -152,7 +152,7 @@ function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNe
   };
 }
 
-function saidOfAdded(facts: Facts): GuessedSteps['doubts'] {
+function saidOfAdded(facts: Facts): StackBuild['doubts'] {
   const names = addedPackages(facts).map(({ requirement }) => requirement);
   if (names.length === 0) return [];
   return [

@@ -2,7 +2,7 @@ import { type Facts, isTracked, textOf } from '../../facts.ts';
 import { cached, uncached } from '../../guess/install-cache.ts';
 import { liesAtTop } from '../../guess/subfolder.ts';
 import { type BuildStep, declaredFact } from '../../model.ts';
-import { buildStep, type GuessedSteps, unlocked } from '../stack.ts';
+import { buildStep, type StackBuild, unlocked } from '../stack.ts';
 import { addedPackages } from './added.ts';
 import { pyprojectOf, requirementFiles } from './requirements.ts';
 
@@ -19,7 +19,7 @@ export const isManagedBy = (facts: Facts, tool: Tool): boolean =>
  * The steps that fill .venv. `sync` installs the project's packages, and `add` installs those that the project does not
  * list.
  */
-export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): GuessedSteps {
+export function venvSteps(facts: Facts, tool: Tool, sync: BuildStep['argv'], add: BuildStep['argv']): StackBuild {
   const lockfile = `${tool}.lock`;
   const isLocked = isTracked(facts, lockfile);
   const readsSource =

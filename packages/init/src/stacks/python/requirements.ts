@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { decodeJson } from '@idunn/kernel';
-import { parse } from 'smol-toml';
 import { z } from 'zod';
 import { FOR_DEVELOPMENT, FOR_OTHERS } from '../../declared/files.ts';
 import { usedDockerfile } from '../../declared/index.ts';
 import { type Facts, firstTracked, isTracked, type SourceText, textOf } from '../../facts.ts';
+import { tomlOrEmpty } from '../../write/sections.ts';
 
 const FILES = ['/production', '/prod', '-production', '-prod', '', '/base', '/common', '/main', '/requirements'].map(
   (name) => `requirements${name}.txt`,
@@ -50,13 +50,8 @@ const WithExtras = z.object({ extras: z.array(z.string()) });
 /**
  * Returns an empty object if pyproject.toml is missing or invalid. The installer reports the error with its location.
  */
-export function pyprojectOf(facts: Facts): z.infer<typeof Pyproject> {
-  try {
-    return Pyproject.parse(parse(textOf(facts, 'pyproject.toml') ?? ''));
-  } catch {
-    return {};
-  }
-}
+export const pyprojectOf = (facts: Facts): z.infer<typeof Pyproject> =>
+  Pyproject.safeParse(tomlOrEmpty(textOf(facts, 'pyproject.toml') ?? '')).data ?? {};
 
 /** The requirements file for production, then the files that it includes. */
 export function requirementFiles(facts: Facts): readonly SourceText[] {
