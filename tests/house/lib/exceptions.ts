@@ -249,6 +249,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   { path: `${drivers}/runtime/activations/log-file.ts`, rule: 'write', because: 'rotates logs' },
   { path: `${drivers}/runtime/activations/log-times.ts`, rule: 'write', because: 'notes when logs were written' },
+  { path: `${drivers}/runtime/logs/build-log.ts`, rule: 'write', because: 'keeps the output of builds' },
   { path: `${drivers}/runtime/systemd/journal.ts`, rule: 'write', because: 'copies the journal to logs' },
   {
     path: `${drivers}/system/user/state-access.ts`,

@@ -13,7 +13,7 @@ test('only a static plan leads to the static machine', () => {
         { plan, fetchMs: 1 },
       ]),
     );
-  assert.deepEqual([planned(PLAN), planned(OLD.plan), plannedSite({})], [{ plan: PLAN }, null, null]);
+  assert.deepEqual([planned(PLAN), planned(OLD.plan), plannedSite({})], [{ plan: PLAN, fetchMs: 1 }, null, null]);
 });
 
 test('F13: a check from before a freeze does not count after it', () => {
