@@ -50,6 +50,8 @@ test('a Procfile with shell syntax starts a file below a linked directory, with 
 
   await writeFile(join(source, '.nvmrc'), '\uFEFFv14\r\n');
   commitAll(source, 'Another Node');
-  const { out, err } = await fleet.idunn('up', 'shop');
-  assert.match((out + err).replaceAll(/\s+/g, ' '), /\.nvmrc asks for node 14, but the (?:binding names|recipe has)/);
+  for (const command of ['plan', 'up']) {
+    const { out, err } = await fleet.idunn(command, 'shop');
+    assert.match((out + err).replaceAll(/\s+/g, ' '), /\.nvmrc asks for node 14, but the (?:binding names|recipe has)/);
+  }
 });

@@ -22,7 +22,6 @@ import {
   isStaticPlan,
   loginOf,
   longestHoldMs,
-  projectOf,
   runtimeHas,
   withRehearsalTime,
 } from '@idunn/release';
@@ -75,8 +74,8 @@ import { dossierAnswer } from './verify/answer.ts';
 import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
 
-/** What Compose made the planner warn of. It is no part of a plan, and its preview shows it. */
-const projectWarnings = new WeakMap<AnyPlan, readonly string[]>();
+/** The planner's warnings are no part of a plan, and its preview shows them. */
+const planWarnings = new WeakMap<AnyPlan, readonly string[]>();
 
 /** Implements the API's calls over the drivers and the engine. */
 export function apiParts(
@@ -183,7 +182,7 @@ export function apiParts(
     async plan(target, ref, signal, choices = {}) {
       const planned = await drivers.release.planAny({ target, choices, ...(ref === null ? {} : { ref }) }, signal);
       if (!planned.ok) return planned;
-      if (projectOf(planned.value.plan.launch)) projectWarnings.set(planned.value.plan, planned.value.warnings ?? []);
+      planWarnings.set(planned.value.plan, planned.value.warnings ?? []);
       const revoked = whySourceRevoked(engine.releases, planned.value.plan);
       return revoked === null ? ok(planned.value.plan) : refused(revoked);
     },
@@ -203,7 +202,7 @@ export function apiParts(
     },
     warningsOf(plan) {
       const bound = context.fleet.last.fleet.bindings.get(plan.target);
-      return bound === undefined ? [] : [...(projectWarnings.get(plan) ?? inputWarnings(bound.binding, plan))];
+      return bound === undefined ? [] : [...(planWarnings.get(plan) ?? inputWarnings(bound.binding, plan))];
     },
     policyOf: (plan) => plannedPolicy(context, plan),
     async outdatedPlan(target) {

@@ -201,7 +201,7 @@ export type PlanAnswer = z.infer<typeof plan>;
 export const staticPlan = plan
   .omit({ launch: true, health: true, continuity: true, state: true, graph: true, replicas: true, contracts: true })
   .omit({ rehearsal: true, capabilities: true, rollout: true, transition: true, stateChange: true })
-  .omit({ waits: true, upcoming: true, warnings: true })
+  .omit({ waits: true, upcoming: true })
   .extend({
     schema: z.literal('idunn.static-plan/v1'),
     site,

@@ -31,7 +31,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
   return [
     `plan for ${style.bold(plan.target)}; nothing was touched`,
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
-    ...(plan.schema === 'idunn.plan/v1' ? warningLines(plan, style) : []),
+    ...warningLines(plan, style),
   ];
 }
 
