@@ -112,7 +112,7 @@ export function withAskedVariables(
     questions.push({
       what: `does it need your own ${name}? ${why}`,
       remedy,
-      about: { variable: name },
+      about: { variable: name, field: { target: proposal.target, path: ['environment', name] } },
       ...(isUnsafe && { isUnsafe }),
     });
   };

@@ -80,5 +80,6 @@ export { fleetText } from './write/fleet.ts';
 export { hasImage, type ImageService, imageBindingText, registrySecretOf, withImage } from './write/image.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
+export { tomlOrEmpty, valueAt } from './write/sections.ts';
 export { shortened } from './write/shorten.ts';
 export { comment, listOf, paragraphs, quoted } from './write/toml.ts';

@@ -38,6 +38,8 @@ export interface Doubt {
     /** A server's title. */
     readonly server?: string;
     readonly variable?: string;
+    /** The field of a recipe or a binding whose edit settles it. */
+    readonly field?: { readonly target: string; readonly path: readonly string[] };
     readonly isOfMigration?: true;
     readonly isOfDevelopment?: true;
     /** The file whose translation settles it. */

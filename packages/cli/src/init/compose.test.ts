@@ -54,3 +54,21 @@ test('a project that does not translate whole is first pointed to idunn up', asy
   const { out } = await idunn(join(root, 'wiki'), ['init', '--print', '--fleet', join(root, 'fleet')]);
   assert.match(out, /^This project does not translate whole.*\n.* up wiki --compose compose.yml\n/);
 });
+
+test('a second run reports the merged files, and not its proposal', async (t) => {
+  const values = `[DEBUG=true, "API_KEY=\${K:?}"]`;
+  const root = await scratch(t);
+  await writeAll(root, {
+    'wiki/compose.yml': `services: { wiki: { image: a/b, volumes: ["d:/d"], environment: ${values} } }`,
+    'fleet/fleet.toml': `schema = "idunn.fleet/v1"\nid = "a"\n[containers]\nsocket = "${root}/none"\n`,
+  });
+  const variable = (name: string) => (name === 'XDG_RUNTIME_DIR' ? root : undefined);
+  const init = () => idunn(join(root, 'wiki'), ['init', '--overwrite', '--fleet', join(root, 'fleet')], { variable });
+  assert.match((await init()).out, /unsafe: is DEBUG=true[^]*03:00 UTC, keeping the last 7[^]*env set wiki API_KEY/);
+  const file = 'fleet/bindings/wiki.toml';
+  const given = (await readFile(join(root, file), 'utf8')).replace('DEBUG = "true"', 'DEBUG = "false"\nAPI_KEY = "k"');
+  await writeAll(root, { [file]: given.replace('[state]\nroot', '[state]\nbackup_schedule = false\nroot') });
+  const { out } = await init();
+  assert.match(out, /has no backup schedule/);
+  assert.doesNotMatch(out, /DEBUG|API_KEY|03:00/);
+});

@@ -1,9 +1,12 @@
 // The files of an app and of its parts, merged with those that exist and compared with them, before any is written.
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
 import {
   type AnyProposal,
+  type AskedVariable,
   type BindingResources,
+  type Doubt,
   type Facts,
   filesOf,
   firstPortOf,
@@ -11,6 +14,8 @@ import {
   type ProposedServer,
   quoted,
   shortened,
+  tomlOrEmpty,
+  valueAt,
 } from '@idunn/init';
 import { type FleetPlacement, placeInFleet } from '@idunn/install/setup';
 import { SERVERS } from '@idunn/kernel';
@@ -105,4 +110,17 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
   return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });
 }
 
-export const askedOf = ({ proposal }: PartDraft) => ('asked' in proposal ? (proposal.asked ?? []) : []);
+/** Whether the merged files have a person's value in this field, in place of the proposal's. */
+function isEdited({ proposed, recipe, binding }: PartDraft, path: readonly string[]): boolean {
+  const valuesIn = (...texts: string[]): unknown => texts.map((text) => valueAt(tomlOrEmpty(text), path));
+  return !isDeepStrictEqual(valuesIn(proposed.recipe, proposed.binding), valuesIn(recipe?.text ?? '', binding.text));
+}
+
+export const isSettled = ({ about: { field } = {} }: Doubt, drafts: readonly PartDraft[]): boolean =>
+  drafts.some((draft) => draft.proposal.target === field?.target && isEdited(draft, field.path));
+
+/** The values that the merged binding still lacks. */
+export function askedOf(draft: PartDraft): readonly AskedVariable[] {
+  const asked = 'asked' in draft.proposal ? (draft.proposal.asked ?? []) : [];
+  return asked.filter(({ name }) => !isEdited(draft, ['environment', name]));
+}

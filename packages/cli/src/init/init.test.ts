@@ -108,7 +108,8 @@ test('init can be run again: it shows the difference, and writes it only when as
   assert.match(await readFile(recipe, 'utf8'), /path = "\/said"/);
 
   git(source, 'checkout', '--quiet', '-b', 'feature');
-  assert.match((await init('--overwrite')).err, /names another origin or branch/);
+  for (const words of [[], ['--overwrite']])
+    assert.match((await init(...words)).err, /names another origin or branch[^]*--target NAME/);
   assert.equal(await readFile(binding, 'utf8'), first.replace('8123', '8124'));
 });
 

@@ -1,10 +1,11 @@
 import { dirname } from 'node:path';
-import { type AnyProposal, type AskedVariable, DAILY_BACKUPS, type Doubt, type Guess, RECIPE } from '@idunn/init';
+import { type AnyProposal, type AskedVariable, type Doubt, type Guess, RECIPE } from '@idunn/init';
 import type { CheckAnswer } from '../edge/check-files.ts';
 import { plural } from '../render/format.ts';
 import { renderFault } from '../render/refusal.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import type { Difference } from './again.ts';
+import { backupLines } from './backup-lines.ts';
 
 /** What `idunn init` did, and the evidence for it. */
 export interface InitReport {
@@ -86,7 +87,7 @@ export function renderInit(report: InitReport, style: Style): string[] {
       : [`${style.bad(signs.no)} ${plural(faults.length, 'mistake')} to correct before the first plan`]),
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(state === null ? [] : [`  the only files that Idunn keeps are in ${report.stores?.join(', ') ?? state}`]),
-    ...(state === null && report.postgres === undefined ? [] : [`  what it keeps is backed up ${DAILY_BACKUPS}`]),
+    ...(state === null && report.postgres === undefined ? [] : backupLines(files.map(({ text }) => text))),
     ...(asked.length === 0 ? [] : ['', style.bold('It needs these values from you')]),
     ...asked.map(({ name, why }) => `  ${name}  ${style.dim(why)}`),
     '',

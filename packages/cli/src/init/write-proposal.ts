@@ -20,7 +20,7 @@ import { createUsers } from '../setup/target-users.ts';
 import { admittedIn, differencesOf, textAt } from './again.ts';
 import { storeSecrets, withoutPrivate } from './carried-secrets.ts';
 import { domainDoubts } from './domains.ts';
-import { askedOf, draftsOf, type PartDraft, type ProposalPlace } from './drafts.ts';
+import { askedOf, draftsOf, isSettled, type PartDraft, type ProposalPlace } from './drafts.ts';
 import { nextCommands } from './next-commands.ts';
 import { ownUserFindings } from './own-user.ts';
 import { keepProposal } from './proposed.ts';
@@ -38,6 +38,15 @@ export async function writeProposal(
   if (!drafted.ok) return drafted;
   const drafts = drafted.value;
   const [app, ...parts] = drafts;
+  const admitted = admittedIn(app.binding.before ?? app.binding.text);
+  if (!print && admitted !== admittedIn(app.proposed.binding)) {
+    return declined(
+      'init-exists',
+      `${app.binding.path} names another origin or branch (${admitted}); nothing was written`,
+      'For a second service, give it another name with --target NAME. To change the first, run idunn init in its ' +
+        'repository and on its branch, or edit the files by hand; --print shows the proposal.',
+    );
+  }
   const fleetFile = join(fleet.directory, 'fleet.toml');
   const compared = [
     ...(fleet.text === null ? [] : [{ path: fleetFile, text: fleet.text, before: await textAt(fleetFile) }]),
@@ -48,14 +57,6 @@ export async function writeProposal(
     const lines = renderDifferences(withoutPrivate(differences, drafts), styleOf(environment, environment.out));
     if (place.again === 'show') printLines(environment.out, [...lines.slice(1), '']);
     return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
-  }
-  const admitted = admittedIn(app.binding.before ?? app.binding.text);
-  if (!print && admitted !== admittedIn(app.proposed.binding)) {
-    return declined(
-      'init-exists',
-      `${app.binding.path} names another origin or branch (${admitted}); nothing was written`,
-      'Run idunn init in that repository and on that branch, or edit the files by hand; --print shows the proposal.',
-    );
   }
   const existing = compared.flatMap(({ path, before }) => (before === null ? [] : [path]));
   const unchanged = existing.filter((path) => differences.every((one) => one.path !== path));
@@ -92,7 +93,7 @@ export async function writeProposal(
     doubts: [
       ...ofSecrets,
       ...drafts.flatMap((one) => one.doubts),
-      ...proposal.doubts.map(({ about: _about, ...shown }) => shown),
+      ...proposal.doubts.filter((one) => !isSettled(one, drafts)).map(({ about: _about, ...shown }) => shown),
       ...lacking,
       ...(app.recipe === null || facts.recipeIgnoredBy === undefined ? [] : [ignoredDoubt(facts.recipeIgnoredBy)]),
       ...ofUser.doubts,

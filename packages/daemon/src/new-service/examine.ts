@@ -2,7 +2,9 @@ import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
 import {
   type AnyProposal,
+  type AskedVariable,
   DAILY_BACKUPS,
+  type Doubt,
   declaredServers,
   type Facts,
   filesOf,
@@ -152,16 +154,29 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const wished = givenNames(wishes).some(namesServer) ? false : undefined;
   const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
   let proposed = proposeAlone(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
+  // The first `up` finds a public key in its trial. The page runs none, so it asks for the key.
+  const keys = proposed.ok ? proposed.value.doubts.flatMap(publicKeyOf) : [];
   if (recipe) {
     const own = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
     proposed = answered({ ...own, ...(recipe.tools && { tools: recipe.tools }) });
   } else if (proposed.ok) proposed = answered(withTools(proposed.value, facts));
   if (!proposed.ok || proposed.value.kind === 'static') return proposed;
-  const { variables, open } = proposed.value;
+  const { variables, open, doubts, asked = [] } = proposed.value;
   const isLeft = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);
   const given = Object.entries(settings).map(([name, value]) => ({ name, value, why: 'given on the page' }));
-  return answered({ ...proposed.value, variables: [...variables.filter(isLeft), ...given], open: open.filter(isLeft) });
+  return answered({
+    ...proposed.value,
+    variables: [...variables.filter(isLeft), ...given],
+    open: open.filter((one) => isLeft(one) && keys.every(({ name }) => name !== one.name)),
+    asked: [...asked, ...keys.filter(isLeft)],
+    doubts: doubts.filter((one) => publicKeyOf(one).length === 0),
+  });
 }
+
+const publicKeyOf = ({ isUnsafe, about }: Doubt): readonly AskedVariable[] =>
+  isUnsafe && about?.variable?.endsWith('SECRET_KEY')
+    ? [{ name: about.variable, why: 'without it, the app may use a key from its repository', isSecret: true }]
+    : [];
 
 const givenNames = ({ settings = {}, variables = [] }: ServiceWishes): string[] => [
   ...Object.keys(settings),

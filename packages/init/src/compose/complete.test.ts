@@ -137,3 +137,15 @@ test('without a container, Django splits declared host names as its own settings
   assert.ok(said.includes("ALLOWED_HOSTS = [*globals().get('ALLOWED_HOSTS', []), "));
   assert.doesNotMatch(doubts, /accepts any host/);
 });
+
+test('a worker, a one-off or a role that gains the variables of its service is named', async () => {
+  const web = 'web: { build: ., ports: [80], volumes: ["d:/data"], environment: [PIN=1, A=b] }';
+  for (const restart of ['always', '"no"']) {
+    const job = `job: { build: ., command: node job.js, restart: ${restart}, environment: [A=b] }`;
+    const { app, doubts } = await translated({ ...BUILT, ...compose(web, job) });
+    assert.match(doubts, /job also gets PIN, which/);
+    assert.deepEqual(app.wiring?.partlyTranslated, ['compose.yml']);
+  }
+  const roles = 'servers: { web: { env: { secret: [PIN] } }, job: { cmd: node job.js } }\nenv: { A: b }';
+  assert.match((await translated({ ...BUILT, 'config/deploy.yml': roles })).doubts, /job also gets PIN, which/);
+});

@@ -109,12 +109,14 @@ export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes):
   };
 }
 
+const SHARED = 'A service, its workers and its release command share their variables. See that this does no harm.';
 const MAY_END = 'it has no restart policy; if it is a tool that exits, make it a [release_command] or a [[job]]';
 
 /** Gives a container's workers and release command their words and their own variables, as Compose would. */
 export function withTasks(proposal: Proposal, member: ComposeMember, hasState: boolean): Proposal {
   const { service, tasks, workers, release, environment, isContainer } = member;
   const doubts = [...proposal.doubts];
+  const shared = [...environment.keys()].filter((name) => [service, ...tasks].some((one) => one.environment.has(name)));
   const taskOf = (task: ComposeService) => {
     const differing = [...task.environment].filter(([name, value]) => environment.get(name)?.text !== value.text);
     const words = [...publicWords(task.entrypoint), ...publicWords(task.command)];
@@ -127,6 +129,9 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
     const lost = differing.filter((one) => !given.includes(one)).map(([name]) => name);
     const what = `${task.name} gets the variables of ${service.name}, and not its own ${lost.join(', ')}`;
     if (lost.length > 0) doubts.push(leftOut(what, 'Set them in its command in the recipe.', true));
+    const gained = shared.filter((name) => !task.environment.has(name));
+    if (gained.length > 0)
+      doubts.push(leftOut(`${task.name} also gets ${gained.join(', ')}, which its file does not give it`, SHARED));
     if (usesEntrypoint && service.entrypoint)
       doubts.push(
         leftOut(`${task.name} gets the entrypoint of ${service.name}`, 'Correct its command in the recipe.', true),
@@ -141,7 +146,7 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
     (name) => !service.environment.has(name) && environment.get(name)?.text,
   );
   const what = `${service.name} also gets ${lent.join(', ')}, which only its workers had`;
-  if (lent.length > 0) doubts.push(gap(what, 'They share their variables. See that this does no harm.'));
+  if (lent.length > 0) doubts.push(leftOut(what, SHARED));
   const guesses = [...proposal.guesses];
   const because = `it has the image of ${service.name}`;
   for (const task of tasks) {

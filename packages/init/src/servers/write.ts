@@ -4,6 +4,7 @@ import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
 import { isShellName } from '../guess/started.ts';
 import { stateText } from '../write/binding.ts';
 import {
+  namesDefaults,
   sectionsOf,
   type TomlSection,
   textOfSections,
@@ -91,14 +92,16 @@ export function withServer(
   if (store !== null && valueIn(sections, 'state', 'root') === undefined) {
     // Its builds have overlapped so far, and PostgreSQL lets them go on.
     const overlaps = store === 'postgres' && valueIn(sections, 'route', 'protocol') !== 'tcp';
-    const more = `\ntransition = "migrate"\nrequire_undo = true${overlaps ? '\noverlap = true' : ''}`;
-    const [, state] = sectionsOf(`\n${stateText(stateRoot, more)}`);
+    const undo = namesDefaults(sections) ? '' : '\nrequire_undo = true';
+    const more = `\ntransition = "migrate"${undo}${overlaps ? '\noverlap = true' : ''}`;
+    const [, state] = sectionsOf(`\n${stateText(stateRoot, more, namesDefaults(sections))}`);
     // Two users would take turns, and only one can own the data.
     if (!overlaps) sections = withKey(sections, 'workload', 'alternate_user', null, '');
     if (state !== undefined) sections = withSection(sections, state, () => false);
   }
   if (store !== null) {
-    if (valueIn(sections, 'state', store) === undefined)
+    const impliesUndo = namesDefaults(sections) && valueIn(sections, 'state', 'transition') === 'migrate';
+    if (!impliesUndo && valueIn(sections, 'state', store) === undefined)
       sections = withDefault(sections, 'state', 'require_undo', true);
     // The lines of the database that this one replaces.
     sections = withKey(sections, 'state', 'own_database', null, '');

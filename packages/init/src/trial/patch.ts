@@ -5,6 +5,7 @@ import type { TryRequest } from '@idunn/schemas';
 import { standInFor } from '../stand-ins.ts';
 import { stateText } from '../write/binding.ts';
 import {
+  namesDefaults,
   sectionsOf,
   type TomlSection,
   textOfSections,
@@ -54,11 +55,16 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
     if (edit.kind === 'variable') sections = withKey(sections, 'environment', edit.name, edit.value, reason);
     if (edit.kind === 'generated') {
       sections = withKey(sections, 'environment', edit.name, { secret: edit.name }, reason);
-      sections = withTable(sections, `secret.${edit.name}`, { stored: true, generate: true }, '');
+      sections = withTable(
+        sections,
+        `secret.${edit.name}`,
+        { ...(!namesDefaults(sections) && { stored: true }), generate: true },
+        '',
+      );
     }
     if (edit.kind !== 'table' || edit.section.startsWith('step')) continue;
     if (valueIn(sections, 'state', 'root') === undefined) {
-      const [, state] = sectionsOf(`\n${stateText(stateRoot)}`);
+      const [, state] = sectionsOf(`\n${stateText(stateRoot, '', namesDefaults(sections))}`);
       // Two users would take turns, and only one can own the data.
       const single = withKey(sections, 'workload', 'alternate_user', null, '');
       sections = state === undefined ? single : withSection(single, state, () => false);

@@ -158,8 +158,8 @@ export function routeText(place: BindingResources, isStream: boolean): readonly 
   ];
 }
 
-export const stateText = (root: string, more = ''): string =>
-  `# The data directory. Deployments keep it.\n[state]\nroot = ${quoted(root)}${more}${BACKUPS}`;
+export const stateText = (root: string, more = '', hasDefaults = false): string =>
+  `# The data directory. Deployments keep it.\n[state]\nroot = ${quoted(root)}${more}${hasDefaults ? '' : BACKUPS}`;
 
 /** What the schedule below means. Its time is that of `[offsite]`, so that one backup serves both. */
 export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';

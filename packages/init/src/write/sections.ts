@@ -92,6 +92,8 @@ export const isTable = (value: unknown): value is Readonly<Record<string, unknow
 export const valueIn = (sections: Sections, section: string, key: string): unknown =>
   sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;
 
+export const namesDefaults = (sections: Sections): boolean => valueIn(sections, '', 'defaults') !== undefined;
+
 export function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
   const section = sections.find((one) => one.name === name);
   if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);

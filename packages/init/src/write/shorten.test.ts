@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withDefaults } from '@idunn/kernel/defaults';
 import { parse } from 'smol-toml';
+import { serverBinding, withServer } from '../servers/write.ts';
+import { patchedBinding, type TrialCorrection } from '../trial/patch.ts';
 import { imageBindingText } from './image.ts';
 import { shortened } from './shorten.ts';
 
@@ -69,4 +71,21 @@ test('a short recipe seals its Dockerfile’s image by layers', () => {
 test('a proposal for a file that names no defaults stays long', () => {
   assert.equal(shortened(RECIPE, RECIPE), RECIPE);
   assert.equal(shortened(RECIPE, shortened(RECIPE)), shortened(RECIPE));
+});
+
+test('a trial’s patch and a new server write no line that the binding’s defaults imply', () => {
+  const server = serverBinding({ app: 'shop', kind: 'postgres', stateRoot: '/p', port: 1 });
+  const edits: TrialCorrection['edits'] = [
+    { kind: 'table', section: 'state.store#a', values: {} },
+    { kind: 'generated', name: 'KEY' },
+  ];
+  const old = 'schema = "idunn.binding/v1"\n';
+  for (const change of [
+    (text: string) => withServer(text, server, {}, '/s'),
+    (text: string) => patchedBinding(text, [{ what: 'it writes', edits } as TrialCorrection], '/s'),
+  ]) {
+    const short = change(`${old}defaults = "2027"\n`);
+    assert.doesNotMatch(short, /backup_|require_undo|stored/);
+    assert.partialDeepStrictEqual(meaningOf(short), meaningOf(change(old)));
+  }
 });
