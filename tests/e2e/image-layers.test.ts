@@ -5,10 +5,11 @@ import { appendFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { freePort } from '@idunn/router/testing';
 import { LOGIN, startRegistry } from '../../proofs/lib/registry.ts';
 import { enterComposeHost, hostFile, restartEngine } from './lib/compose-host.ts';
 import { NO_DOCKER, pruneImages, startDocker } from './lib/docker.ts';
-import { makeFleet } from './lib/fleet.ts';
+import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { makeImage, NO_PODMAN, startPodman } from './lib/podman.ts';
 
 const NO_HOST = await enterComposeHost();
@@ -108,6 +109,19 @@ async function serviceOn(
   return { fleet, socket, idunn, serves, deploy, files, movedBytes };
 }
 
+/** Deploys, verifies and stops another service with the same Dockerfile. */
+async function deploySecond(fleet: Fleet, idunn: (...words: readonly string[]) => Promise<void>): Promise<void> {
+  const binding = (await readFile(join(fleet.directory, 'bindings/ghostlight.toml'), 'utf8'))
+    .replace('target = "ghostlight"', 'target = "second"')
+    .replace('user = "games"', 'user = "man"')
+    .replace('/notes"', '/second"')
+    .replace(/listen = .*/, `listen = { port = ${await freePort()} }`);
+  await mkdir(join(fleet.work, 'second'));
+  await writeFile(join(fleet.directory, 'bindings/second.toml'), binding);
+  await fleet.commit({ 'deployment/idunn/recipe.toml': RECIPE.replace('ghostlight', 'second') });
+  for (const command of ['up', 'verify', 'down']) await idunn(command, 'second');
+}
+
 /** Files that share an inode count once. */
 function bytesOf(files: readonly string[]): number {
   const sizes = new Map(files.map((file) => statSync(file)).map(({ ino, size }) => [ino, size]));
@@ -121,7 +135,7 @@ for (const [engine, skip, start] of [
   ['userns-remap', NO_DOCKER, (t: TestContext) => startDocker(t, 231_072)],
 ] as const) {
   test(`with ${engine}, a layer is stored once and outlives a prune`, { skip }, async (t) => {
-    const { socket, idunn, serves, deploy, files, movedBytes } = await serviceOn(t, start);
+    const { fleet, socket, idunn, serves, deploy, files, movedBytes } = await serviceOn(t, start);
     await deploy('one');
     const before = { stored: bytesOf(files()), moved: movedBytes() };
     assert.ok(before.stored > 8 * MEGABYTE);
@@ -140,6 +154,11 @@ for (const [engine, skip, start] of [
     await serves('one');
     await idunn('verify', 'ghostlight');
     await idunn('down', 'ghostlight');
+
+    const ofFirst = files();
+    await deploySecond(fleet, idunn);
+    const ofSecond = files().filter((file) => !ofFirst.includes(file));
+    assert.ok(bytesOf(ofFirst) + bytesOf(ofSecond) - bytesOf(files()) > MEGABYTE, 'the base layer is stored twice');
   });
 }
 

@@ -14,6 +14,8 @@ type Fingerprint = readonly [inode: number, ctimeMs: number, mtimeMs: number, di
 const FINGERPRINTS_LIMIT = 1_000_000;
 /** How many targets' fingerprints stay in memory. */
 const TARGETS_IN_MEMORY = 4;
+/** How many fingerprints all targets have in common, and from which size a linked file gets one. */
+const COMMON = { limit: 4_096, fromBytes: 1_048_576 } as const;
 
 /**
  * What is known about the files of one target's releases. It is a cache: a file without a matching fingerprint is read.
@@ -22,13 +24,16 @@ const TARGETS_IN_MEMORY = 4;
 export class Fingerprints {
   readonly #file: string;
   readonly #known: Map<number, Fingerprint>;
+  /** By device and inode. Without these, one target's link to a layer would make all others read it again. */
+  readonly #common: Map<string, Fingerprint>;
   #releases: readonly Digest[];
   #isSaved = true;
   #saving: Promise<void> = Promise.resolve();
 
-  constructor(file: string, text: string) {
+  constructor(file: string, text: string, common = new Map<string, Fingerprint>()) {
     const { releases, files } = (parseJsonOrNull(text) ?? {}) as Record<string, unknown>;
     this.#file = file;
+    this.#common = common;
     this.#releases = Array.isArray(releases) ? releases.map(String).filter(isDigest) : [];
     const read: readonly Fingerprint[] = Array.isArray(files) ? (files.filter(Array.isArray) as never) : [];
     this.#known = new Map(read.map((one) => [one[0], one]));
@@ -58,9 +63,13 @@ export class Fingerprints {
     return true;
   }
 
-  note({ ino, ctimeMs, mtimeMs }: Stats, digest: Digest): void {
-    this.#known.set(ino, [ino, ctimeMs, mtimeMs, digest]);
+  note({ dev, ino, ctimeMs, mtimeMs, nlink, size }: Stats, digest: Digest): void {
+    const fingerprint: Fingerprint = [ino, ctimeMs, mtimeMs, digest];
+    this.#known.set(ino, fingerprint);
     this.#isSaved = false;
+    if (nlink < 2 || size < COMMON.fromBytes) return;
+    if (this.#common.size >= COMMON.limit) this.#common.clear();
+    this.#common.set(`${dev}:${ino}`, fingerprint);
   }
 
   /** Links a file that `found` has just proven. Returns false, and leaves no link, if the file changed meanwhile. */
@@ -103,8 +112,9 @@ export class Fingerprints {
     await file.truncate(bytes.length);
   }
 
-  #digestOf({ ino, ctimeMs, mtimeMs }: Stats): Digest | null {
-    const known = this.#known.get(ino);
+  #digestOf({ dev, ino, ctimeMs, mtimeMs }: Stats): Digest | null {
+    const own = this.#known.get(ino);
+    const known = own?.[1] === ctimeMs ? own : this.#common.get(`${dev}:${ino}`);
     return known?.[1] === ctimeMs && known[2] === mtimeMs ? known[3] : null;
   }
 
@@ -125,6 +135,7 @@ export const fingerprintsFile = (directory: string, target: string): string =>
 /** Opens the fingerprints of a target. Work that overlaps gets the same object. */
 export function fingerprintsIn(directory: string): (target: string) => Promise<Fingerprints> {
   const opened = lastUsed<Promise<Fingerprints>>(TARGETS_IN_MEMORY);
-  const read = async (file: string) => new Fingerprints(file, await readFile(file, 'utf8').catch(() => ''));
+  const common = new Map<string, Fingerprint>();
+  const read = async (file: string) => new Fingerprints(file, await readFile(file, 'utf8').catch(() => ''), common);
   return (target) => opened(target, () => read(fingerprintsFile(directory, target)));
 }

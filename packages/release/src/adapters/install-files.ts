@@ -1,5 +1,5 @@
 import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { lstat, rm } from 'node:fs/promises';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
 import { DATABASE_NAME } from '@idunn/kernel/ownership';
 import { hasOwnUser } from '../model/own-user.ts';
@@ -7,12 +7,14 @@ import { projectOf } from '../model/project.ts';
 import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { podContractOf } from '../plan/managers/kubernetes.ts';
+import type { LayersOrigin } from '../ports/stage-port.ts';
 import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { isErrno, unlessAbsent } from './files.ts';
 import type { Fingerprints } from './fingerprints.ts';
 import { eachInTurn } from './give-way.ts';
+import { type LayerIndex, layerOf } from './layer-index.ts';
 
 /** A release below both sizes is cheap to copy, and so shares nothing. */
 const SHARED_FROM = { files: 256, bytes: 16 * 1_048_576 } as const;
@@ -67,6 +69,8 @@ interface Installation {
   readonly known: Fingerprints;
   /** Where the build has the file of this name. */
   readonly sourceOf: (name: string) => string;
+  /** Set if the release shares its image's layers with those of other targets. */
+  readonly layers?: { readonly index: LayerIndex; readonly origin: LayersOrigin } | undefined;
 }
 
 /**
@@ -90,7 +94,10 @@ export async function installFiles(
   await atOnce(FILES_AT_ONCE, rest, async ([name, file]) => {
     if (altered !== null || (await lender.linksEqual(name, file))) return;
     const to = `${root}/${name}`;
-    if (!(await copied(sourceOf(name), to, file)) && !(await lender.copiesEqual(to, file))) altered ??= sourceOf(name);
+    // The other release may not have synced its file yet.
+    if (await lender.linksLayer(name, file)) written.push(to);
+    else if (!(await copied(sourceOf(name), to, file)) && !(await lender.copiesEqual(to, file)))
+      altered ??= sourceOf(name);
     else if (file.link === undefined) {
       known.note(lstatSync(to), file.digest);
       written.push(to);
@@ -98,7 +105,17 @@ export async function installFiles(
   });
   if (altered !== null) return { altered };
   await eachInTurn(directories, (path) => chmodSync(path, 0o555));
+  await offerLayers(installation);
   return { written: [...written, ...directories] };
+}
+
+async function offerLayers({ release, layers, sourceOf }: Installation): Promise<void> {
+  if (layers === undefined || ON_WINDOWS) return;
+  for (const file of release.artifacts.find(({ id }) => id === IMAGE_LAYERS)?.files ?? []) {
+    // An empty file stands for one of the earlier release, which may have come from anywhere.
+    const staged = unlessAbsent(() => lstatSync(sourceOf(`${IMAGE_LAYERS}/${file.path}`)));
+    await layers.index.add(release.release, file, layers.origin === 'built' && staged?.size === file.bytes);
+  }
 }
 
 /** Leaves nothing at `to` unless it has the sealed bytes. */
@@ -159,6 +176,22 @@ class Lender {
     if (found === null) return false;
     const isIntact = known.proves(found, file) || (await known.reads(from, found, file).catch(unreadAsFalse));
     return isIntact && this.#links(from, found, name, file);
+  }
+
+  /** Links a layer from any release of the machine that has exactly these bytes. */
+  async linksLayer(name: string, file: ArtifactFile): Promise<boolean> {
+    const { root, layers, known } = this.#installation;
+    const layer = name.startsWith(`${IMAGE_LAYERS}/`) && isShareable(name, file) ? layerOf(file) : null;
+    if (layers === undefined || layer === null) return false;
+    const { dev } = await lstat(root);
+    for await (const { place, file: held } of layers.index.holders(layer)) {
+      const found = await lstat(place).catch(() => null);
+      if (found?.dev !== dev || held.digest !== file.digest || held.path !== file.path) continue;
+      // A fingerprint misses damage that the disk has done, which must not spread to another service.
+      const isIntact = await known.reads(place, found, file).catch(() => false);
+      if (isIntact && this.#links(place, found, name, file)) return true;
+    }
+    return false;
   }
 
   /** The build leaves out contents that the earlier release holds, even where they cannot be linked. */

@@ -14,6 +14,7 @@ import { unreadAsFalse } from './artifact-files.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably, writeSmall } from './files.ts';
 import { fingerprintsIn } from './fingerprints.ts';
 import { copied, type EarlierRelease, filesByName, installFiles, isWorthSharing } from './install-files.ts';
+import { LayerIndex } from './layer-index.ts';
 import { compareFiles, type Damage, databaseAmong, setAside } from './release-check.ts';
 import { compressedList, listFile, PROVENANCE, RECORD, recordIn, withAllFiles } from './release-record.ts';
 import { followLink, makeLink, rootLink, rootLinksIn } from './root-links.ts';
@@ -65,6 +66,7 @@ interface Inspection {
 export function createReleaseStore({ directory, stages, fingerprints }: ReleaseStoreOptions): ReleaseStorePort {
   const inTurn = createLanes();
   const fingerprintsOf = fingerprintsIn(fingerprints);
+  const index = new LayerIndex(join(fingerprints, 'layers'), (release) => releaseDirectory(directory, release));
   const planFile = (plan: Digest): string => join(directory, PLANS, plan.slice('sha256:'.length));
 
   return {
@@ -106,7 +108,15 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       return held;
     },
 
-    async install(release, provenance, stage, specs, { mayShare = false, treeOf, whenCopied, folder } = {}) {
+    async copyLayer(layer, into) {
+      for await (const { place, file } of index.holders(layer)) {
+        const to = join(into, file.path);
+        if (await copied(place, to, file).catch(() => rm(to, { force: true }))) return to;
+      }
+      return null;
+    },
+
+    async install(release, provenance, stage, specs, { mayShare = false, treeOf, whenCopied, folder, layers } = {}) {
       const name = nameOf(release.release);
       if (folder !== undefined) await makeLink(rootLink(directory, name), join(folder, name));
       const root = releaseDirectory(directory, release.release);
@@ -118,7 +128,14 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       await mkdir(root, { recursive: true, mode: 0o700 });
       const known = await fingerprintsOf(release.target);
       const earlier = mayShare ? await earlierOf(release.target) : null;
-      const files = await installFiles({ root, release, earlier, known, sourceOf });
+      const files = await installFiles({
+        root,
+        release,
+        earlier,
+        known,
+        sourceOf,
+        layers: layers && { index, origin: layers },
+      });
       if ('altered' in files) return changedInStage(files.altered);
       const documents = await writeDocuments(root, release, provenance);
       const unsynced = [...documents, ...files.written, root, dirname(root)];
@@ -157,6 +174,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     for (const file of [join(root, RECORD), `${root}.new`]) await rm(file, { force: true });
     await syncPath(root).catch(absentAsNull);
     if (known !== null) known.releases = known.releases.filter((one) => one !== release);
+    await index.forget(release);
     await removeTree(root, known?.unlink.bind(known));
     await known?.save();
     // Earlier versions kept one fingerprint for each release.

@@ -1,4 +1,4 @@
-import type { Outcome } from '@idunn/kernel';
+import type { Digest, Outcome } from '@idunn/kernel';
 import type { LaunchContract, PlannedStep, RunnerGrant } from '../model/plan.ts';
 import type { StageId } from './source-port.ts';
 
@@ -29,6 +29,8 @@ export interface RunRequest {
    * directory's files in the target's newest release. The step may leave an empty file in place of one.
    */
   readonly layers?: { readonly path: string; readonly held: readonly string[] } | undefined;
+  /** Set with `layers`. See `ReleaseStorePort.copyLayer`. */
+  readonly copyLayer?: ((layer: Digest, into: string) => Promise<string | null>) | undefined;
   /** Set for the step of a Compose project. */
   readonly project?: ProjectStep | undefined;
 }

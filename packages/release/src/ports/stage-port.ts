@@ -60,7 +60,12 @@ export interface BlobDigests {
   write(plan: AnyPlan, blobs: KnownBlobs): Promise<void>;
 }
 
+/** `built` means that a Dockerfile's step wrote the image's layers into this stage. */
+export type LayersOrigin = 'built' | 'received';
+
 interface InstallOptions {
+  /** Without this, the release shares no layer with other targets. */
+  readonly layers?: LayersOrigin | undefined;
   /** Without this, the release has no file in common with an earlier or a later one. */
   readonly mayShare?: boolean;
   /** Names another tree than the stage's that holds a path. */
@@ -95,6 +100,8 @@ export interface ReleaseStorePort {
   shareable?(target: string): Promise<ReadonlySet<Digest>>;
   /** The intact files of one artifact that `install` would not need from the stage. */
   heldFiles?(target: string, artifact: string): Promise<readonly HeldFile[]>;
+  /** Copies a layer's file from any release into a directory. Returns its path, or `null` if none has it intact. */
+  copyLayer?(layer: Digest, into: string): Promise<string | null>;
   /** Verifies every file against the completion record, and returns the record with all files (F13). */
   verify(release: Digest): Promise<Outcome<SealedRelease>>;
   /** See `ReleasePort.check`. */

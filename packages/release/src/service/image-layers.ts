@@ -1,12 +1,13 @@
 // A build leaves out the layers that the target's newest release holds. An empty file in the stage stands for each,
-// and the installation links the real one.
+// and the installation links the real one. A layer of any other release is copied into the stage before it is linked,
+// so the build does not depend on that release.
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { mayShareFiles } from '../adapters/install-files.ts';
 import type { SealedArtifact } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
-import { layersArtifact } from '../plan/dockerfile.ts';
+import { isBuiltImage, layersArtifact } from '../plan/dockerfile.ts';
 import type { RunRequest } from '../ports/runner-port.ts';
-import type { HeldFile, ReleaseStorePort } from '../ports/stage-port.ts';
+import type { HeldFile, LayersOrigin, ReleaseStorePort } from '../ports/stage-port.ts';
 import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { sealedArtifact } from '../seal/artifact.ts';
 
@@ -15,9 +16,22 @@ export async function heldLayers(releases: ReleaseStorePort, plan: AnyPlan): Pro
   return (await releases.heldFiles?.(plan.target, IMAGE_LAYERS)) ?? [];
 }
 
-export async function layersRequest(releases: ReleaseStorePort, plan: AnyPlan): Promise<RunRequest['layers']> {
+export async function layersRequest(
+  releases: ReleaseStorePort,
+  plan: AnyPlan,
+): Promise<Pick<RunRequest, 'layers' | 'copyLayer'>> {
   const spec = layersArtifact(plan);
-  return spec && { path: spec.path, held: (await heldLayers(releases, plan)).map(({ place }) => place) };
+  if (spec === undefined) return {};
+  const held = (await heldLayers(releases, plan)).map(({ place }) => place);
+  return { layers: { path: spec.path, held }, copyLayer: releases.copyLayer?.bind(releases) };
+}
+
+/** `undefined` if the plan shares no layers. An ordinary artifact may have the same id and path as they. */
+export function layersOrigin(plan: AnyPlan, hasRunSteps: boolean): LayersOrigin | undefined {
+  const spec = layersArtifact(plan);
+  if (spec === undefined || spec.from !== undefined || !mayShareFiles(plan)) return undefined;
+  if (hasRunSteps && plan.steps.at(-1)?.dockerfile !== undefined) return 'built';
+  return plan.launch !== undefined && isBuiltImage(plan.launch.program) ? 'received' : undefined;
 }
 
 /** The artifact of an image's layers, with the held files in place of the empty ones. */

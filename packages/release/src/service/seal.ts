@@ -14,7 +14,7 @@ import { signedProvenance } from '../seal/provenance.ts';
 import { buildDigest, sealRelease } from '../seal/seal.ts';
 import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import type { Collector } from './collect.ts';
-import { withHeldLayers } from './image-layers.ts';
+import { layersOrigin, withHeldLayers } from './image-layers.ts';
 import { changedInterpreter, hostInterpreters } from './interpreters.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { placePrebuilt, stagedArtifacts } from './prebuilt.ts';
@@ -88,6 +88,7 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
   await ports.collector.hold(plan.target, release.value.release);
   const installed = await ports.releases.install(release.value, provenance, stage, stagedArtifacts(plan), {
     mayShare: mayShareFiles(plan),
+    layers: layersOrigin(plan, carried === null && plan.prebuilt === undefined),
     treeOf: ports.listed?.treeOf,
     folder: plan.roots?.release,
     whenCopied: () => ports.keptStages?.keep(plan, stage),

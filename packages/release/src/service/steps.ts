@@ -66,7 +66,7 @@ export async function runSteps(
           const project = projectStep(ports, plan, where);
           return ports.runner.run({ ...request, cacheClearedBy, project }, signal, say);
         }
-        const layers = step.dockerfile && { layers: await layersRequest(ports.releases, plan) };
+        const layers = step.dockerfile && (await layersRequest(ports.releases, plan));
         const start = () => ports.runner.run({ ...request, ...ofPlan, ...ofTree, ...layers }, signal, say);
         const ran = await (ports.toolCaches?.lend(plan, where, start, step, say) ?? start());
         hasRun = true;

@@ -54,7 +54,7 @@ async function saveImage(engine: ContainerEngine, id: Digest, site: SealingConte
   // The repository may have a symlink at these paths.
   for (const path of [archive, directory]) await removeTree(path);
   await mkdir(directory, { mode: 0o700 });
-  const staged = new StagedLayers(directory, layers?.held ?? [], signal);
+  const staged = new StagedLayers(directory, layers?.held ?? [], signal, request.copyLayer);
   const kept = await keepImage(engine, staged, id, signal);
   if (!kept.ok) return kept;
   if (kept.value === 'saved') write('the engine exported every layer, because Idunn cannot read its files\n');

@@ -3,11 +3,13 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join, posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { Digest } from '@idunn/kernel';
+import type { RunRequest } from '@idunn/release';
 import { MANIFEST, manifestSchema } from '../../runtime/containers/archive.ts';
 import {
   type BlobSource,
   blobsAmong,
   type ImageBlob,
+  matchesItsName,
   readBlob,
   writeBlob,
 } from '../../runtime/containers/store/blobs.ts';
@@ -24,12 +26,14 @@ export class StagedLayers {
   readonly signal: AbortSignal;
   readonly #heldFiles: readonly string[];
   readonly #held: ReadonlyMap<Digest, ImageBlob>;
+  readonly #copyLayer: RunRequest['copyLayer'];
   readonly #written = new Map<Digest, ImageBlob>();
   /** The files of the engine's archive, by name. A text is the target of a link. */
   readonly #archive = new Map<string, ImageBlob | string>();
 
   /** `held` lists the files of the same directory in that release. */
-  constructor(directory: string, held: readonly string[], signal: AbortSignal) {
+  constructor(directory: string, held: readonly string[], signal: AbortSignal, copyLayer?: RunRequest['copyLayer']) {
+    this.#copyLayer = copyLayer;
     this.#directory = directory;
     this.signal = signal;
     // The release may have been deleted during the build.
@@ -42,7 +46,7 @@ export class StagedLayers {
   }
 
   async put(source: BlobSource): Promise<ImageBlob> {
-    const known = source.digest && this.find(source.digest);
+    const known = source.digest && (this.find(source.digest) ?? (await this.#borrow(source.digest)));
     if (known) return known;
     // The release's installation makes it durable.
     const blob = await writeBlob(this.#directory, source, { signal: this.signal, flush: false });
@@ -82,6 +86,16 @@ export class StagedLayers {
     for (const { digest, file } of blobs) {
       if (this.#held.has(digest)) await writeFile(join(this.#directory, basename(file)), '');
     }
+  }
+
+  /** Takes a layer from another release, which is faster than the engine. Its content is checked all the same. */
+  async #borrow(digest: Digest): Promise<ImageBlob | undefined> {
+    const file = await this.#copyLayer?.(digest, this.#directory);
+    if (!file) return undefined;
+    const blob = blobsAmong([file]).get(digest);
+    if (blob !== undefined && (await matchesItsName(blob, this.signal))) this.#written.set(digest, blob);
+    else await rm(file);
+    return this.#written.get(digest);
   }
 
   #named(name: string): ImageBlob {

@@ -54,6 +54,22 @@ export async function* readBlob(file: string): AsyncGenerator<Buffer> {
   yield* pipe(compressed, createZstdDecompress({ chunkSize: CHUNK_BYTES }), () => {});
 }
 
+/** Whether a blob's content has its digest and size. False if it cannot be read to the end. */
+export async function matchesItsName({ file, digest, bytes }: ImageBlob, signal: AbortSignal): Promise<boolean> {
+  const hash = createHash('sha256');
+  let read = 0;
+  try {
+    for await (const chunk of readBlob(file)) {
+      read += chunk.length;
+      if (read > bytes || signal.aborted) return false;
+      hash.update(chunk);
+    }
+  } catch {
+    return false;
+  }
+  return read === bytes && hash.digest('hex') === hexOf(digest);
+}
+
 /** Throws if the content does not match its digest. A directory takes one write at a time. */
 export async function writeBlob(
   directory: string,
