@@ -72,7 +72,7 @@ test('a service’s role follows from its ports, whatever its name holds', async
     for (const source of ['build: .', `image: acme/${name}`]) {
       const lines = [`web: { ${source}, command: a }`, `seed: { ${source}, command: b }`];
       const { app } = await translated({
-        Dockerfile: IMAGE,
+        ...(source === 'build: .' && { Dockerfile: IMAGE }),
         ...compose(...lines, `${name}: { ${source}, command: c, ports: [81] }`),
       });
       assert.deepEqual([app.args, app.processes.map(({ id }) => id)], [['c'], ['web', 'seed']], name);

@@ -319,6 +319,14 @@ test('a ready image is run although the repository has a Dockerfile, unless a bu
   assert.equal(front.services.shop.source.image, 'a/b');
 });
 
+test('a helper on the same usual port does not take the place of the repository’s Dockerfile', async () => {
+  const Dockerfile = 'FROM denoland/deno\nCOPY . .\nEXPOSE 8080\nCMD ["deno", "run", "main.ts"]';
+  const helper = compose('login: { image: keycloak/keycloak, ports: ["8180:8080"] }');
+  for (const files of [BUILT, { 'main.ts': '' }]) {
+    assert.equal((await translated({ ...files, Dockerfile, ...helper })).services.shop.source.image, undefined);
+  }
+});
+
 test('only a restart policy makes a worker certain, and a chore runs once', async () => {
   const { app, services } = await translated(
     compose(

@@ -4,7 +4,16 @@ import { settled } from '../compose/interpolate.ts';
 import type { ComposeProject } from '../compose/load.ts';
 import { holdsData, mountGaps } from '../compose/mounts.ts';
 import { withPluginModel } from '../compose/plugin-model.ts';
-import { byRank, imageOf, mayBeApp, portsOf, releaseAmong, runsOnce, tasksBeside } from '../compose/roles.ts';
+import {
+  byRank,
+  imageOf,
+  mayBeApp,
+  portsOf,
+  releaseAmong,
+  runsOnce,
+  tasksBeside,
+  WEB_PORTS,
+} from '../compose/roles.ts';
 import { publicValue, publicWords, wholeCommand } from '../compose/secrets.ts';
 import type { ComposePort, ComposeService } from '../compose/service.ts';
 import type { Facts } from '../facts.ts';
@@ -33,12 +42,14 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   return { file, project, others, ...(app && describeService(file, project, [app, ...tasks], facts)) };
 }
 
-/** Beside a program in the repository, a ready image is that program only if it has its name or its exposed port. */
+/** Beside a program in the repository, a ready image is that program only if it has its name or its unusual port. */
 function programIn({ services }: ComposeProject, facts: Facts): ComposeService | undefined {
   const ranked = byRank(services);
-  const hasProgram = !facts.compose?.chosen[0] && facts.tracked.some((path) => MANIFEST.test(posix.basename(path)));
+  const isOfProgram = (path: string): boolean => path === 'Dockerfile' || MANIFEST.test(posix.basename(path));
+  const hasProgram = !facts.compose?.chosen[0] && facts.tracked.some(isOfProgram);
   const names = [facts.repository, facts.remote ?? '', nameOf(facts)].map((one) => idOf(posix.basename(one, '.git')));
   const isExposed = ({ target }: ComposePort): boolean =>
+    !WEB_PORTS.includes(target) &&
     dockerfilesOf(facts, null).some(
       ({ isOfApp, image }) => isOfApp && image?.ports.some(({ value }) => value === target),
     );

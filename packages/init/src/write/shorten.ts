@@ -25,7 +25,7 @@ const unproposed = (sections: readonly TomlSection[]): FilledFile['implied'] =>
   meaningOf(sections).implied.filter((path) => path.at(-1) !== 'seal');
 
 /**
- * A proposed recipe or binding with the same meaning, which names the set of defaults and leaves out what that implies.
+ * The same proposed recipe or binding, but it names the set of defaults and leaves out what that implies.
  * It stays long if it is to be merged with an `existing` file without that set: a line may be missing there on purpose.
  */
 export function shortened(text: string, existing: string | null = null): string {
