@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, globSync, statSync } from 'node:fs';
-import { appendFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -84,7 +84,6 @@ async function serviceOn(
   const [context, state] = [join(fleet.repository, 'app'), join(fleet.work, 'notes')];
   for (const directory of [context, state]) await mkdir(directory);
   await makeImage(context, { programs: ['perl', 'head', 'mkdir', 'rm'].map((name) => `/usr/bin/${name}`) });
-  await rm(join(context, 'root'), { recursive: true });
   await fleet.commit({ 'deployment/idunn/recipe.toml': RECIPE, 'app/Dockerfile': DOCKERFILE, 'app/app.pl': APP });
   await fleet.bind(
     (text) => `${text.slice(0, text.indexOf('[runner.'))}[runner.dockerfile]\nkind = "dockerfile"
@@ -136,6 +135,8 @@ for (const [engine, skip, start] of [
 ] as const) {
   test(`with ${engine}, a layer is stored once and outlives a prune`, { skip }, async (t) => {
     const { fleet, socket, idunn, serves, deploy, files, movedBytes } = await serviceOn(t, start);
+    const isRemapped = engine === 'userns-remap';
+    if (isRemapped) await fleet.commit({ 'app/Dockerfile': DOCKERFILE.replace('ADD layer.tar', 'COPY root') });
     await deploy('one');
     const before = { stored: bytesOf(files()), moved: movedBytes() };
     assert.ok(before.stored > 8 * MEGABYTE);
@@ -155,12 +156,19 @@ for (const [engine, skip, start] of [
     await idunn('verify', 'ghostlight');
     await idunn('down', 'ghostlight');
 
+    // A COPY records the times of its files, so another build has another layer.
+    if (isRemapped) return;
     const ofFirst = files();
     await deploySecond(fleet, idunn);
     const ofSecond = files().filter((file) => !ofFirst.includes(file));
     assert.ok(bytesOf(ofFirst) + bytesOf(ofSecond) - bytesOf(files()) > MEGABYTE, 'the base layer is stored twice');
   });
 }
+
+test('an image that userns-remap cannot save whole is not deployed', { skip: NO_DOCKER }, async (t) => {
+  const { deploy } = await serviceOn(t, (scope) => startDocker(scope, 231_072));
+  await assert.rejects(deploy('one'), /cannot save \S+ of the image.*COPY and RUN tar/);
+});
 
 test('a package takes the layers to another kind of engine', {
   skip: NO_HOST || NO_PODMAN || NO_REGISTRY,

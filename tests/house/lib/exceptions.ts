@@ -43,6 +43,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/cache/listing.ts`, rule: 'write', because: 'copies the inputs and outputs of steps' },
   { path: `${release}/cache/step-cache.ts`, rule: 'write', because: 'moves the outputs of steps into a stage' },
   { path: `${release}/prebuilt/files.ts`, rule: 'write', because: 'brings prebuilt artifacts into a stage' },
+  { path: `${release}/adapters/layer-index.ts`, rule: 'write', because: 'notes which releases hold a layer' },
   { path: `${release}/prebuilt/unpack.ts`, rule: 'write', because: 'makes an artifact of a prebuilt file' },
   { path: `${release}/prebuilt/untar.ts`, rule: 'write', because: 'unpacks archives' },
   { path: `${release}/prebuilt/uploads.ts`, rule: 'write', because: 'keeps uploads until they are sealed' },

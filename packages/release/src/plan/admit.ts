@@ -136,7 +136,7 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     const value = own(binding.environment, name);
     const path = ['service', 'required_environment', index];
     if (value === undefined) {
-      const remedy = `Run idunn env set ${binding.target} ${values} --no-restart. For a password or a key, add --secret.`;
+      const remedy = `Run idunn env set ${binding.target} ${values} --no-restart. For a password, add --secret.`;
       not(path, ['environment'], `[environment] of the binding gives no value to ${name}`, 'not-admitted', remedy);
       return;
     }

@@ -11,6 +11,7 @@ import { giveWay, SMALL_FILE_BYTES } from '@idunn/release';
 import { z } from 'zod';
 import { blobName, hexOf } from './blobs.ts';
 import type { ArchiveFile } from './store.ts';
+import { assertAllMapped } from './unmapped-files.ts';
 
 const CONTENT = 'io.containerd.content.v1.content/blobs/sha256';
 /** The root of a containerd that the system runs. */
@@ -75,7 +76,9 @@ function unpackedFiles(
 async function* dockerLayer(root: string, chain: Digest): AsyncGenerator<Buffer> {
   const record = join(root, 'image/overlay2/layerdb/sha256', hexOf(chain));
   const id = (await readFile(join(record, 'cache-id'), 'utf8')).trim();
-  yield* layerTar(join(root, 'overlay2', id, 'diff'), join(record, 'tar-split.json.gz'));
+  const unpacked = join(root, 'overlay2', id, 'diff');
+  await assertAllMapped(root, unpacked);
+  yield* layerTar(unpacked, join(record, 'tar-split.json.gz'));
 }
 
 async function* podmanLayer(root: string, layer: Digest): AsyncGenerator<Buffer> {

@@ -3,6 +3,7 @@ import { tarEntries } from '@idunn/release/tar';
 import type { ContainerEngine } from '../engine.ts';
 import { engineFiles } from './engine-files.ts';
 import type { ArchiveFile, ImageStore } from './store.ts';
+import { IncompleteLayer } from './unmapped-files.ts';
 
 /** Copies an image into the store. `saved` means that the engine had to export all of its layers. */
 export async function keepImage(
@@ -20,6 +21,8 @@ export async function keepImage(
     }
   } catch (error) {
     if (signal.aborted) return refused(refusal('work-aborted', messageOf(error)));
+    // An export would lack the same files.
+    if (error instanceof IncompleteLayer) return refused(refusal('image-unusable', error.message));
   }
   const saved = await engine.download(`/images/${id}/get`, signal, (tar) => store.keep(id, savedFiles(tar), signal));
   return saved.ok ? ok('saved') : saved;
