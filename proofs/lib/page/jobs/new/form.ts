@@ -40,6 +40,8 @@ export function formOf(context: JobsContext, { page, complaints }: Tab) {
       await press('Delete');
       await page.waitForURL(({ pathname }) => pathname === '/');
       await page.getByRole('link', { name: target, exact: true }).waitFor({ state: 'hidden' });
+      // Only once the document is gone can none of its requests be logged any more.
+      await page.goto('/new');
       const gone = new RegExp(`status of 404 .*/v1/(?:targets/${target}/|events\\?transaction=)`);
       complaints.push(...complaints.splice(before).filter((one) => !gone.test(one)));
     },
