@@ -110,9 +110,16 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
   return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });
 }
 
+/** The binding of a ready image holds its recipe as a text. */
+function recipeInside(binding: string): string {
+  const recipe = valueAt(tomlOrEmpty(binding), ['source', 'fallback', 'recipe']);
+  return typeof recipe === 'string' ? recipe : '';
+}
+
 /** Whether the merged files have a person's value in this field, in place of the proposal's. */
 function isEdited({ proposed, recipe, binding }: PartDraft, path: readonly string[]): boolean {
-  const valuesIn = (...texts: string[]): unknown => texts.map((text) => valueAt(tomlOrEmpty(text), path));
+  const valuesIn = (...texts: string[]): unknown =>
+    [...texts, ...texts.map(recipeInside)].map((text) => valueAt(tomlOrEmpty(text), path));
   return !isDeepStrictEqual(valuesIn(proposed.recipe, proposed.binding), valuesIn(recipe?.text ?? '', binding.text));
 }
 

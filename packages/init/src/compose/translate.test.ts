@@ -327,6 +327,14 @@ test('a helper on the same usual port does not take the place of the repositoryâ
   }
 });
 
+test('an image that mentions the repositoryâ€™s name and has its port is the app', async () => {
+  const Dockerfile = 'FROM denoland/deno\nCOPY . .\nEXPOSE 8080\nCMD ["deno", "run", "main.ts"]';
+  for (const image of ['acme/shop-web', 'ghcr.io/acme/shop/server']) {
+    const { services } = await translated({ Dockerfile, ...compose(`web: { image: ${image}, ports: ["80:8080"] }`) });
+    assert.equal(services.shop.source.image, image);
+  }
+});
+
 test('only a restart policy makes a worker certain, and a chore runs once', async () => {
   const { app, services } = await translated(
     compose(

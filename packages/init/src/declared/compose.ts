@@ -42,22 +42,26 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
   return { file, project, others, ...(app && describeService(file, project, [app, ...tasks], facts)) };
 }
 
-/** Beside a program in the repository, a ready image is that program only if it has its name or its unusual port. */
+/**
+ * Beside a program in the repository, a ready image is that program only if it has its name or its port. Many images
+ * share a usual port, so such an image must also mention the name, as `acme/shop-web` does.
+ */
 function programIn({ services }: ComposeProject, facts: Facts): ComposeService | undefined {
   const ranked = byRank(services);
   const isOfProgram = (path: string): boolean => path === 'Dockerfile' || MANIFEST.test(posix.basename(path));
   const hasProgram = !facts.compose?.chosen[0] && facts.tracked.some(isOfProgram);
   const names = [facts.repository, facts.remote ?? '', nameOf(facts)].map((one) => idOf(posix.basename(one, '.git')));
   const isExposed = ({ target }: ComposePort): boolean =>
-    !WEB_PORTS.includes(target) &&
     dockerfilesOf(facts, null).some(
       ({ isOfApp, image }) => isOfApp && image?.ports.some(({ value }) => value === target),
     );
+  const mentionsName = (one: ComposeService): boolean =>
+    names.some((name) => `-${idOf(imageOf(one))}-`.includes(`-${name}-`));
   const isOurs = (one: ComposeService): boolean =>
     !hasProgram ||
     one.build !== undefined ||
     names.includes(idOf(nameOfImage(imageOf(one)))) ||
-    one.ports.some(isExposed);
+    one.ports.some((port) => isExposed(port) && (mentionsName(one) || !WEB_PORTS.includes(port.target)));
   return (
     ranked.find(({ build, ports, command }) => build?.context === '.' && (ports.length > 0 || !command)) ??
     ranked.find(({ build }) => build !== undefined && hasManifest(facts, build.context)) ??

@@ -131,7 +131,9 @@ export async function checkMove(
   }
   const inLayers = await lostInLayers(context, check);
   if (inLayers.length > 0) {
-    const remedy = 'Stay on this version. Or take defaults and service.image.seal out of each recipe, and deploy it.';
+    const remedy =
+      'Stay on this version. Or replace the line defaults of each recipe with the settings that it stands for ' +
+      '(docs/reference/defaults.md), leave out service.image.seal, and deploy it.';
     return decline('no-way-back', `${nameOf(to)} could not load the images of: ${inLayers.join(', ')}.`, { remedy });
   }
   if (check?.unreadable === null) return answered({ check, lost: null });
