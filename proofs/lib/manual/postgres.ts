@@ -22,7 +22,8 @@ export const postgres: Chapter = [
     before: `idunn setup --yes; ${SHOP}
       version=$(ls /usr/lib/postgresql | tail -1)
       pg_dropcluster --stop $version main || true; pg_createcluster --start $version main`,
-    fill: { 'idunn init': 'idunn init --port 8080 && commit' },
+    fill: { 'idunn init': 'idunn init --postgres --port 8080 && commit' },
+    answers: { 'Build it now': 'echo n' },
     shows: /idunn_shop logs in[^]*shop is live/,
   },
   {

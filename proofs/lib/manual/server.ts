@@ -16,7 +16,7 @@ export const server: Chapter = [
     begins: 'sudo idunn setup',
     directory: '/srv/src',
     before: 'repository my-service',
-    answers: SETUP_ANSWERS,
+    answers: { ...SETUP_ANSWERS, 'Build it now': 'echo n' },
     shows: /my-service is live at/,
   },
   {
