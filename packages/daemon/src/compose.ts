@@ -32,6 +32,7 @@ import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
+import { followTags } from './followed-tags/wiring.ts';
 import { composeForge } from './forge/compose.ts';
 import { fullDisk } from './full-disk.ts';
 import { probeExternal } from './graph/probe.ts';
@@ -156,11 +157,13 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     });
   drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
   const polling = composePolling(context, drivers, () => served, watching.retryOf);
+  const tags = await followTags(context, drivers, () => served, notify);
   const forge = composeForge(context, engine, tried);
   forge.onHint((service) => polling.look(service));
   const previews = previewSlot({ context, drivers }, () => served);
   engine.subscribe((event) => {
     watching.hear(event);
+    tags.hear(event);
     if (event.event === 'outcome') polling.look(event.target);
     if (event.event === 'outcome') void release(event.target);
     if (event.event === 'outcome') backups.discard(event.target, event.transaction);
@@ -216,7 +219,17 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     ...(await writeChecks(await targets(), parts.writes)),
   ];
   const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);
-  const served: ApiParts = { ...parts, adopt, adoptions, region, doctor, machines, polling, watching: watching.parts };
+  const served: ApiParts = {
+    ...parts,
+    adopt,
+    adoptions,
+    region,
+    doctor,
+    machines,
+    polling,
+    tags,
+    watching: watching.parts,
+  };
   const server = apiServer(served, events, context.log);
   notify.routes(server, parts);
   maintenanceRoute(server, parts, context.store, context.machine.clock);
@@ -265,6 +278,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await page.start();
       await tenants.open({ ...context, api: server, parts: served });
       for (const target of context.fleet.last.targets) polling.look(target);
+      tags.start();
       await previews.start();
       return ok('serving');
     },
@@ -291,7 +305,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
         sampler.stop(),
       ]);
       adoptions.stop();
-      await Promise.all([bindings.stop(), policies.stop(), polling.stop(), watching.stop()]);
+      await Promise.all([bindings.stop(), policies.stop(), polling.stop(), tags.stop(), watching.stop()]);
       await certificates.stop();
       await Promise.all([region.stop(), engine.stop()]);
       await backupsEnded;

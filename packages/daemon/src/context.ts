@@ -33,6 +33,7 @@ import { BUILD_SECRETS_KIND } from './build-secrets.ts';
 import { withCachedRecords } from './cached-store.ts';
 import { EXEC_KINDS } from './exec/record.ts';
 import { type FleetSource, openFleet } from './fleet/fleet-source.ts';
+import { TAGS_KIND } from './followed-tags/record.ts';
 import { makeRoomToStart } from './full-disk.ts';
 import { MACHINE_KINDS } from './machines/record.ts';
 import { MachineRecords } from './machines/records.ts';
@@ -58,6 +59,7 @@ export const DAEMON_KINDS = [
   ...DOMAIN_KINDS,
   BUILD_SECRETS_KIND,
   POLL_KIND,
+  TAGS_KIND,
   PREVIEW_KIND,
   FOLLOWED_KIND,
   TRIAL_KIND,

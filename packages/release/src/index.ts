@@ -163,7 +163,7 @@ export type { Recipe } from './recipe/schema.ts';
 export { IMAGE_LAYERS } from './recipe/schema.ts';
 export type { RootFolders } from './roots/folders.ts';
 export { resolveTime } from './schedule/due-time.ts';
-export { dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
+export { dailySchedule, dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export {
   type BuildObservations,
   builderIdOf,

@@ -27,6 +27,8 @@ export const changeProjectRequest = z.strictObject({
   /** `SERVICE:PORT`, or the service alone. */
   website: word.optional(),
   health: word.optional(),
+  /** A time of day, as in the binding. `null` ends the updates. */
+  followTags: word.nullable().optional(),
   /** Added to those of the binding. */
   grants: words.optional(),
   /** Added to those of the binding, by their path in the repository. */

@@ -218,6 +218,18 @@ export const targetStatus = z.object({
   backupTrial: z.exactOptional(backupTrial),
   /** The watch of the latest deployment. Omitted for a static site. */
   watch: z.exactOptional(deploymentWatch),
+  /** Set if the binding has `compose.follow_tags`. */
+  followedTags: z.exactOptional(
+    z.object({
+      /** The time of day, as in the binding. */
+      at: z.string(),
+      checkedAt: instant.nullable(),
+      /** Why the last check failed. */
+      failure: z.string().nullable(),
+      /** The tags whose new images failed, were not tried, or were rolled back. */
+      heldBack: z.array(z.string()),
+    }),
+  ),
   /** Set if the binding has `source.poll`. */
   poll: z.exactOptional(
     z.object({

@@ -42,6 +42,8 @@ export const migrationAnswer = z.object({
         z.object({
           /** The services whose containers the deployment replaces or adds. */
           replaced: z.array(z.string()),
+          /** The changed containers that the trial left out. */
+          missed: z.exactOptional(z.array(z.string())),
           /** What the trial could not show. */
           notes: z.array(z.string()),
           /** The old version worked on the copy after the new one had. */

@@ -20,6 +20,7 @@ type AddedByDaemon =
   | 'adoption'
   | 'maintenance'
   | 'poll'
+  | 'followedTags'
   | 'symptom'
   | 'lastHour'
   | 'writes'

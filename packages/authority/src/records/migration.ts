@@ -53,7 +53,15 @@ export const databaseFindingsSchema = z.strictObject({
   /** Why nothing could be tried on the copy, so that the other findings say nothing. */
   untried: z.string().max(1_000).exactOptional(),
   /** Only for a project of containers. `leftOut` then names containers, and `changes` what was written. */
-  containers: z.strictObject({ replaced: findings, notes: findings, hasOldSurvived: z.boolean() }).exactOptional(),
+  containers: z
+    .strictObject({
+      replaced: findings,
+      /** The changed containers that were left out. */
+      missed: findings.exactOptional(),
+      notes: findings,
+      hasOldSurvived: z.boolean(),
+    })
+    .exactOptional(),
 });
 export type DatabaseFindings = z.infer<typeof databaseFindingsSchema>;
 

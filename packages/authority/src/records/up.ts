@@ -13,6 +13,8 @@ export const upRequestSchema = z.strictObject({
   ),
   /** Dependents that are deployed next, so that this release may drop what their admitted releases need. */
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
+  /** An update of followed tags: for each name of an image, the `REPOSITORY@DIGEST` to take. */
+  images: z.exactOptional(z.record(z.string(), z.string())),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
   /** Gives up the target's previous state, and uses whatever its root holds now. */

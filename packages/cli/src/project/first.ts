@@ -19,7 +19,7 @@ import { someFiles } from '../render/format.ts';
 import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf, settingOfFiles } from './files.ts';
 import { askGrants } from './grants.ts';
-import type { ProjectOptions } from './options.ts';
+import { type ProjectOptions, settingOfTags } from './options.ts';
 import { renderSurvey, renderWebsite } from './render.ts';
 import { addDomains } from './settings.ts';
 import {
@@ -147,6 +147,7 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   const { health, domain = [] } = options;
   const settings = await client.changeProject(target, {
     ...(website.value && route && { website: website.value.name, route, ...(health !== undefined && { health }) }),
+    ...settingOfTags(options),
     grants: [...(options.allowRoot ? ['root'] : []), ...(options.grant ?? [])],
   });
   if (!settings.ok) return settings;

@@ -17,6 +17,8 @@ export interface ProjectOptions {
   readonly port?: number;
   readonly containerPort?: number;
   readonly health?: string;
+  /** A time of day with its zone, or `off`. */
+  readonly followTags?: string;
   readonly tcp?: boolean;
   readonly env?: readonly string[];
   readonly secret?: readonly string[];
@@ -35,6 +37,7 @@ export const SETTINGS = [
   'port',
   'containerPort',
   'health',
+  'followTags',
   'tcp',
   'env',
   'secret',
@@ -45,10 +48,23 @@ function website(text: string): string {
   throw new InvalidArgumentError('Expected a container and its port, such as web:3000, or none.');
 }
 
+function timeOfDay(text: string): string {
+  if (text === 'off') return text;
+  const [, hour, minute = '00', zone] = /^([01]?\d|2[0-3])(?::([0-5]\d))?(?: +(\S+))?$/.exec(text.trim()) ?? [];
+  if (hour === undefined) throw new InvalidArgumentError('Expected 04:00, "04:00 Europe/Oslo" or off.');
+  return `${hour.padStart(2, '0')}:${minute} ${zone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+}
+
+export const settingOfTags = ({ followTags }: ProjectOptions): { followTags?: string | null } =>
+  followTags === undefined ? {} : { followTags: followTags === 'off' ? null : followTags };
+
 export const projectOptions = (): readonly Option[] => [
   ...[
     new Option('--compose <file>', 'run this compose file or Dockerfile; repeat it for overrides').argParser(collect),
     new Option('--website <container:port>', 'what visitors reach, or none').argParser(website),
+    new Option('--follow-tags <time>', 'try new images and update, daily at a time such as 04:00; or off').argParser(
+      timeOfDay,
+    ),
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
   new Option('--yes', 'ask nothing: commit a first recipe and its patch, or take a compose file’s defaults').conflicts([

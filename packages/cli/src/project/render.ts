@@ -35,3 +35,10 @@ export function renderWebsite(
     ...(isLocal ? [`Only the server itself reaches that. For visitors: idunn domain add ${target} NAME`] : []),
   ];
 }
+
+export function renderFollowedTags(target: string, { followTags }: { readonly followTags?: string }): string[] {
+  if (followTags === undefined) return [];
+  return followTags === 'off'
+    ? [`${target} keeps its current images.`]
+    : [`Every day at ${followTags}, Idunn tries new images of ${target} on a copy, and updates if they work.`];
+}

@@ -6,8 +6,9 @@ import { renderDns } from '../domains/render.ts';
 import { printLines } from '../render/print.ts';
 import { namedFiles, settingOfFiles } from './files.ts';
 import { cloneHere } from './name-meaning.ts';
-import type { ProjectOptions } from './options.ts';
+import { type ProjectOptions, settingOfTags } from './options.ts';
 import { dialogueOf } from './questions.ts';
+import { renderFollowedTags } from './render.ts';
 
 export async function applySettings(
   context: Context,
@@ -39,9 +40,11 @@ export async function applySettings(
     ...(website !== undefined && { website }),
     ...(health !== undefined && { health }),
     ...(needsRoute && { route: { ...(port !== undefined && { port }), ...(tcp && { protocol: 'tcp' }) } }),
+    ...settingOfTags(options),
     grants: [...grant],
   });
   if (!changed.ok) return changed;
+  if (!context.json) printLines(environment.err, renderFollowedTags(target, options));
   const named = await addDomains(context, target, options, changed.value.domains);
   return named.ok ? giveValues(context, target, options) : named;
 }

@@ -64,6 +64,15 @@ export function pollLines(target: TargetStatus, nowMs: number, style: Style): st
   return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];
 }
 
+export function tagLines({ target, followedTags }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (followedTags === undefined) return [];
+  const { at, checkedAt, failure, heldBack } = followedTags;
+  const what = `updates daily at ${at}, ${checkedAt === null ? 'not checked yet' : `checked ${ago(checkedAt, nowMs)}`}`;
+  if (failure !== null) return [`${what}: ${style.bad('failed')} ${printable(failure)}`];
+  if (heldBack.length === 0) return [what];
+  return [`${what}; ${style.note('held back')}: ${printable(heldBack.join(', '))}. idunn history ${target} says why`];
+}
+
 export function dataLines({ data }: TargetStatus, style: Style): string[] {
   if (data?.advice === undefined) return [];
   return [`${style.note('data:')} ${printable(data.advice.reason)}`, `  ${printable(data.advice.remedy)}`];

@@ -166,7 +166,7 @@ export function describe(
 }
 
 function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEntryAnswer[]): Description {
-  const { kind = 'restart', replicas, file, noCache, artifacts, newState } = objectIn(bodyOf(first)['request']);
+  const { kind = 'restart', replicas, file, noCache, artifacts, newState, images } = objectIn(bodyOf(first)['request']);
   const end = group.find((entry) => entry.kind === 'transaction.outcome');
   const result = (end?.body ?? null) as TransactionResultAnswer | null;
   const isWell = result !== null && wentWell(result.outcome);
@@ -177,7 +177,7 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
     ? bodies.map((body) => text(body['revision'] ?? body['commit'])).findLast(Boolean)
     : undefined;
   const isOfSettings =
-    kind === 'up' && !noCache && !artifacts && !newState && bodies.some((body) => body['isLive'] === true);
+    kind === 'up' && !noCache && !artifacts && !newState && !images && bodies.some((body) => body['isLive'] === true);
   const heading = {
     ...operationTitle(isOfSettings ? 'settings' : text(kind), result),
     operation: text(kind),

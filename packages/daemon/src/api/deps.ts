@@ -47,6 +47,7 @@ import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
 import type { DaemonContext } from '../context.ts';
 import type { ExecService } from '../exec/service.ts';
+import type { TagFollower } from '../followed-tags/follower.ts';
 import type { Forge } from '../forge/forge.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { DeploymentLogs } from '../logs/deployment-logs.ts';
@@ -196,6 +197,7 @@ export interface ApiParts {
     follow(transaction: string): () => void;
   };
   readonly sleep: SleepParts;
+  readonly tags?: Pick<TagFollower, 'statusOf'>;
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly forge?: Forge;
   previews?(): Promise<Previews>;

@@ -89,6 +89,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
       const maintenance = parts.routes.maintenanceOf(view.target);
       const poll = parts.polling?.statusOf(view.target);
+      const followedTags = parts.tags?.statusOf(view.target, view.transaction ? undefined : view.admitted?.incarnation);
       const backupTrial = parts.backups.trialOf(view.target);
       const project = projects.get(view.target);
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
@@ -100,6 +101,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
         ...(backupTrial && { backupTrial }),
         ...(maintenance && { maintenance }),
         ...(poll && { poll }),
+        ...(followedTags && { followedTags }),
         ...(adoption && { adoption }),
         ...(dependencies.length > 0 && { dependencies }),
         ...(commitSubject && { commitSubject }),

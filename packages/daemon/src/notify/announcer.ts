@@ -18,7 +18,7 @@ interface AnnouncerParts {
   readonly triedCommit: (transaction: string) => Promise<string | undefined>;
   readonly subjectOf: SubjectOf;
   readonly redact: (target: string, text: string) => Promise<string>;
-  readonly announce: (message: Message) => void;
+  readonly announce: (message: Message, actor: string) => void;
   readonly log: (text: string) => void;
 }
 
@@ -49,7 +49,7 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
     const took = `Took ${Math.ceil(result.durationMs / 1_000)} s.${reason === undefined ? '' : ` Reason: ${reason}`}`;
     const { log: ofStart, lastLines = ofStart } = Object(result.refusal?.detail) as Record<string, unknown>;
     const output = Array.isArray(lastLines) ? lastLines.slice(-LOG_LINES) : [];
-    announce({
+    const message = {
       title: `[${fleet}] ${target}: ${isLive ? done : `the ${noun} failed`}`,
       detail: await redact(target, [result.refusal?.reason ?? took, ...output].join('\n')),
       footer: [
@@ -58,7 +58,8 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
         ...(isLive ? [] : [`What to do: ${result.refusal?.remedy ?? ''} For more, run idunn inspect ${transaction}`]),
       ],
       isUrgent: false,
-    });
+    };
+    announce(message, actor);
   }
 
   return (event) => {

@@ -164,8 +164,9 @@ export class Channels {
     this.#all.set(id, channel);
     const deliver = (notice: ChannelNotice, over: AbortSignal) => this.#deliver(channel, notice, over);
     const way = { id, deliver, gapMs: stored === undefined ? 0 : GAP_MS };
+    const isForPeople = kind !== 'webhook' && kind !== 'command';
     if (kind === 'heartbeat') this.#beat(channel, HEARTBEAT_MS);
-    else channel.stop = this.#parts.notifiers.add(way, { codes, deployments });
+    else channel.stop = this.#parts.notifiers.add(way, { codes, deployments, isForPeople });
     return channel;
   }
 

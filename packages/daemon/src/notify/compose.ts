@@ -5,18 +5,21 @@ import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { TAGS_ACTOR } from '../followed-tags/record.ts';
 import { redactOn } from '../machines/redact.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { admittedOf, builtLast } from '../verify/dossier.ts';
 import { announcer } from './announcer.ts';
 import { Channels } from './channels.ts';
 import { notifyChecks } from './checks.ts';
+import type { Message } from './message.ts';
 import { createNotifiers } from './notifiers.ts';
 import { notifyRoutes } from './routes.ts';
 
 export interface Notify {
   hasListeners(): boolean;
   hear(event: EngineEvent): void;
+  tellPeople(message: Message): void;
   start(): void;
   stop(): Promise<void>;
   doctor(): Promise<DoctorCheck[]>;
@@ -53,7 +56,8 @@ export async function composeNotify(
   const announce = announcer({
     ...shared,
     triedCommit: (id) => tried.of(id),
-    announce: (message) => notifiers.announce(message),
+    // Nobody watches an update, so every channel hears of it.
+    announce: (message, actor) => (actor === TAGS_ACTOR ? notifiers.tellPeople(message) : notifiers.announce(message)),
   });
   const file = join(directories.state, 'notify.json');
   const own = { file, notifiers, wallMs, uid: machine.user.uid, freshId: () => machine.ids.fresh('inc') };
@@ -66,8 +70,11 @@ export async function composeNotify(
     hasListeners: () => notifiers.hasListeners(),
     hear(event) {
       notifiers.hear(event);
-      if (event.target !== OBSERVER_TARGET && notifiers.announces() && !shared.isMuted(event.target)) announce(event);
+      const followsTags = context.fleet.last.fleet.bindings.get(event.target)?.binding.compose?.follow_tags;
+      const isWanted = notifiers.announces() || followsTags !== undefined;
+      if (event.target !== OBSERVER_TARGET && isWanted && !shared.isMuted(event.target)) announce(event);
     },
+    tellPeople: (message) => notifiers.tellPeople(message),
     start: () => notifiers.start(),
     stop() {
       notifiers.stop();

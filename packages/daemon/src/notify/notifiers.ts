@@ -10,6 +10,8 @@ import { readSigningKey } from './signing.ts';
 interface Wishes {
   readonly codes?: readonly string[] | undefined;
   readonly deployments?: boolean;
+  /** People read it. Any other channel leads to a program that knows only incidents. */
+  readonly isForPeople?: boolean;
 }
 
 export interface Notifiers {
@@ -20,6 +22,8 @@ export interface Notifiers {
   waitingFor(id: string): number;
   hear(event: EngineEvent): void;
   announce(message: Message): void;
+  /** Also reaches the channels that have not asked for deployments. */
+  tellPeople(message: Message): void;
   /** Sends the notices that nobody has yet: those of the previous daemon, or from before a channel was added. */
   start(): void;
   stop(): void;
@@ -133,6 +137,9 @@ export function createNotifiers(parts: {
     },
     announce(message) {
       for (const { deployments, notifier } of channels.values()) if (deployments) queue(notifier, message);
+    },
+    tellPeople(message) {
+      for (const { isForPeople, notifier } of channels.values()) if (isForPeople) queue(notifier, message);
     },
     start() {
       for (const event of engine.untold()) if (!waiting.has(idOf(event))) tellNext(event);

@@ -1,6 +1,7 @@
 import { type EngineApi, type EngineEvent, recordsOf } from '@idunn/authority';
 import { errorLineOf, withoutOutput } from '@idunn/client/words';
 import { type RecordStore, type Timers, Turns } from '@idunn/kernel';
+import { TAGS_ACTOR } from '../followed-tags/record.ts';
 import { FAILURE_KIND, type FailureRecord, keyIn } from './record.ts';
 
 /** A command may fail before its client has begun to follow it. */
@@ -76,7 +77,8 @@ export class UnseenFailures {
       const reason = withoutOutput(refusal?.reason ?? outcome).slice(0, REASON_CHARACTERS);
       const last = refusal && errorLineOf(refusal)?.slice(0, REASON_CHARACTERS);
       const printed = last ? ` It printed: ${last}` : '';
-      const detail = `The deployment${commit} by ${tx.actor} failed (${transaction}): ${reason}${printed}`;
+      const what = tx.actor === TAGS_ACTOR ? `update to ${tx.reason}` : `deployment${commit} by ${tx.actor}`;
+      const detail = `The ${what} failed (${transaction}): ${reason}${printed}`;
       // During the grace the incident of an earlier failure closes, so this failure gets its own notice.
       this.#graces.get(target)?.();
       const endGrace = (): void => {

@@ -1,6 +1,7 @@
 export * from './activation/index.ts';
 export type { ComposeContext, ProjectRelease } from './context.ts';
 export * from './data/index.ts';
+export { newerImages } from './images/newer.ts';
 export { ProjectImages } from './images/project-images.ts';
 export { ensureImages } from './images/sealed.ts';
 export { sharedBuilder } from './images/single.ts';

@@ -17,6 +17,7 @@ export interface ProjectContainers {
   readonly status: OfProject<typeof ComposeDriver.projectStatus>;
   readonly usage: OfProject<typeof ComposeDriver.projectUsage>;
   readonly writes: OfProject<typeof ComposeDriver.projectWrites>;
+  readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
 }
 
 type Logged = Pick<WorkloadPort, 'start' | 'logTail'>;
@@ -44,6 +45,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       status: (...asked) => using((driver, context) => driver.projectStatus(context, ...asked)),
       usage: (target) => using((driver, context) => driver.projectUsage(context, target)),
       writes: (target) => using((driver, context) => driver.projectWrites(context, target)),
+      newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),
     },
     workload: (port) => ({
       ...port,

@@ -5,6 +5,10 @@ export const composeErrors = entries({
     reason: 'The service has no container of that name.',
     remedy: 'Run idunn status SERVICE, which lists the containers of a Compose project.',
   }),
+  'update-not-tried': userFinal({
+    reason: 'A followed tag has a new image, but Idunn could not try it on a copy, and so did not update.',
+    remedy: 'To update without a full trial, run idunn up SERVICE --no-cache.',
+  }),
   'compose-missing': userRetryable({
     reason: 'This machine has no Docker Compose of version 2.20 or newer.',
     remedy: 'Run idunn setup, which offers to install it. Or install the Compose plugin of your Docker.',

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { environmentName, relativePath, secretName } from '../configuration/fields.ts';
 import { list } from '../configuration/limits.ts';
+import { dailySchedule } from '../schedule/schedule.ts';
 
 const GRANT_LIMIT = 512;
 const VARIABLE_LIMIT = 1_024;
@@ -23,6 +24,10 @@ export const composeTable = z.strictObject({
   files: z.array(relativePath).min(1).max(16).optional(),
   dockerfile: relativePath.optional(),
   profiles: list(name),
+  follow_tags: z
+    .string()
+    .refine((text) => dailySchedule(text) !== null, 'a time of day, such as "04:00" or "04:00 Europe/Oslo"')
+    .optional(),
   website: website.optional(),
   health: z
     .string()

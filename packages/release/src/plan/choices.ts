@@ -6,6 +6,7 @@ import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
 import { layersArtifact } from './dockerfile.ts';
+import { withPinnedImages } from './pinned-images.ts';
 
 /** Returns a refusal if the binding does not allow the supplied artifacts. Called before anything is fetched (F1). */
 export function whyNotAdmitted(
@@ -34,7 +35,8 @@ export function withChoices<P extends AnyPlan>(
 ): Outcome<P> {
   if (plan.prebuilt === undefined) {
     const cacheClearedBy = choices.clearCache ?? served?.cacheClearedBy;
-    return ok(cacheClearedBy === undefined || plan.steps.length === 0 ? plan : { ...plan, cacheClearedBy });
+    const pinned = withPinnedImages(plan, choices, served);
+    return ok(cacheClearedBy === undefined || plan.steps.length === 0 ? pinned : { ...pinned, cacheClearedBy });
   }
   const { prebuilt: brought = [] } = choices;
   const ids = toBring(plan).map(({ id }) => id);

@@ -36,6 +36,8 @@ export interface Planned<P extends AnyPlan = Plan> {
 export interface BuildChoices {
   /** Reruns cached steps. The value is this request's transaction id. */
   readonly clearCache?: string;
+  /** For each name of a project's image, the `REPOSITORY@DIGEST` to take. */
+  readonly images?: Readonly<Record<string, string>>;
   readonly prebuilt?: readonly PrebuiltArtifact[];
   /** Pins the newest versions of the tools, also for later plans. */
   readonly updateTools?: true;

@@ -39,6 +39,13 @@ export function dueTime(schedule: Schedule, afterMs: number, nowMs: number): num
   return next !== null && next <= nowMs ? next : null;
 }
 
+/** Reads a time of day, such as `04:00` or `04:00 Europe/Oslo`. Without a zone it is UTC. `null` if it is none. */
+export function dailySchedule(text: string): Schedule | null {
+  const [, hour, minute, timeZone = 'UTC'] = /^([01]?\d|2[0-3]):([0-5]\d)(?: (\S+))?$/.exec(text) ?? [];
+  if (hour === undefined || !isTimeZone(timeZone)) return null;
+  return { cron: `${Number(minute)} ${Number(hour)} * * *`, timeZone };
+}
+
 /** What is wrong with a cron expression; `null` if nothing is. */
 export function cronFault(cron: string): string | null {
   const dialect = dialectOf(cron);

@@ -46,8 +46,8 @@ async function answer(isHead: boolean, url: string, response: ServerResponse): P
   else await pipeline(createReadStream(content.file), response);
 }
 
-async function addImage(name: string, tag: string): Promise<Blob | null> {
-  const image = imageNamed(name, tag);
+/** Publishes an image under a tag. A tag that exists moves to it. */
+export async function addImage(name: string, tag: string, image = imageNamed(name, tag)): Promise<Blob | null> {
   if (image === null) return null;
   const layers = (await Promise.all(image.layers.map(makeLayer))).map(({ file, digest, size }) =>
     add({ mediaType: `${OCI}.layer.v1.tar`, digest, size, content: { file } }),

@@ -22,6 +22,7 @@ import { attempt, type Fallible, fail, failOn, outcomeOf, repeat } from '../step
 import { chooseMigration, keepsSchema, limitMs, named, PROJECT_CHANGE, unmarked } from './choose.ts';
 import { whyForeign, whyUnfit } from './cut.ts';
 import { incumbentOn, isSkippable, withFindings, withoutCommand } from './findings.ts';
+import { whyUpdateUntried } from './image-update.ts';
 import { judgeUndo } from './undo-outlook.ts';
 import { suggestRollback } from './ways-back.ts';
 
@@ -188,6 +189,7 @@ export function* rehearseMigration(
   const passed = yield* outcomeOf(e, asked, { what, untilMs, failFast: true });
   if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = passed.value;
+  yield* failOn(whyUpdateUntried(tx, database));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;

@@ -96,6 +96,7 @@ export function requestOf(
         kind: 'up',
         ref: command.ref,
         ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
+        ...(command.images === undefined ? {} : { images: command.images }),
         ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
         ...(command.newState === undefined ? {} : { newState: true }),

@@ -49,6 +49,7 @@ async function pullOthers(
   builds: readonly ProjectImageBuild[],
   images: Images,
 ): Promise<Outcome<'done'>> {
+  const pinned = new Map(Object.entries(projectOf(work.project.launch)?.pinnedImages ?? {}));
   const obtained = new Map<string, ImageEntry>();
   for (const [service, definition] of Object.entries(work.loaded.model.services)) {
     const [name, platform, policy] = ['image', 'platform', 'pull_policy'].map((key) => textAt(definition, key));
@@ -56,11 +57,12 @@ async function pullOthers(
     const key = JSON.stringify([name, platform, policy]);
     let entry = obtained.get(key);
     if (entry === undefined) {
-      const image = await obtainImage(work, { name, platform, policy }, work.clearsCache);
+      const source = (policy === 'always' ? undefined : pinned.get(name)) ?? name;
+      const image = await obtainImage(work, { name: source, platform, policy }, work.clearsCache);
       if (!image.ok) return image;
       const held = await hold(work, image.value);
       if (!held.ok) return held;
-      const pulledAs = policy === 'never' ? null : registryDigest(name, image.value);
+      const pulledAs = policy === 'never' ? null : registryDigest(source, image.value);
       entry = entryOf(image.value, { name, pulledAs, ...(platform !== undefined && { platform }) });
     }
     obtained.set(key, entry);

@@ -62,7 +62,12 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     changesState: changes.length > 0,
     changes: bounded(changes),
     breaksOld: bounded(breaksOld),
-    containers: { replaced: bounded(changed), notes: bounded(notes), hasOldSurvived },
+    containers: {
+      replaced: bounded(changed),
+      ...(missed.length > 0 && { missed: bounded(missed) }),
+      notes: bounded(notes),
+      hasOldSurvived,
+    },
   };
   const warnings = missed.length === 0 ? [] : [`These changed, and were not tried on the copy: ${missed.join(', ')}.`];
   return {

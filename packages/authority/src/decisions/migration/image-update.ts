@@ -1,0 +1,16 @@
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { DatabaseFindings } from '../../records/migration.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
+
+/** Nobody watches an update of followed tags. So unlike an operator's deployment, it never goes on without a trial. */
+export function whyUpdateUntried(
+  { target, request }: Pick<TransactionRecord, 'target' | 'request'>,
+  findings: Pick<DatabaseFindings, 'untried' | 'containers'> | undefined,
+): Refusal | null {
+  if (request.kind !== 'up' || request.images === undefined) return null;
+  const missed = findings?.containers?.missed;
+  const because = findings?.untried ?? (missed && `the copy ran without ${missed.join(', ')}`);
+  if (because === undefined) return null;
+  const remedy = `To update without a full trial, run idunn up ${target} --no-cache.`;
+  return refusal('update-not-tried', `The new images of ${target} could not be tried: ${because}.`, { remedy });
+}

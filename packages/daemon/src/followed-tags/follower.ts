@@ -1,0 +1,99 @@
+import type { DeepReadonly, TargetStatus } from '@idunn/client';
+import type { Refusal, Timers } from '@idunn/kernel';
+import { dailySchedule, dueTime } from '@idunn/release';
+import { checkTags, type TagCheckDeps } from './check.ts';
+import type { TagsRecord } from './record.ts';
+
+/** Timers are monotonic, so the wall clock is read again after this time. */
+const LOOK_AGAIN_MS = 60_000;
+/** The operator chose a quiet hour. A check that could not begin this soon after it waits for the next day. */
+export const WINDOW_MS = 2 * 3_600_000;
+
+export type FollowedTagsStatus = DeepReadonly<NonNullable<TargetStatus['followedTags']>>;
+
+export interface TagFollowerDeps extends TagCheckDeps {
+  readonly timers: Timers;
+  /** The projects that follow their tags. */
+  targets(): readonly string[];
+  /** The project's `compose.follow_tags`. */
+  timeOf(target: string): string | undefined;
+  isRunning(transaction: string): Promise<boolean>;
+  onFailure(target: string, refusal: Refusal): void;
+  onFault(fault: unknown): void;
+}
+
+/** Checks each project's tags once a day. It updates one project at a time, because each trial needs memory. */
+export class TagFollower {
+  readonly #deps: TagFollowerDeps;
+  readonly #records: Map<string, TagsRecord>;
+  #cancelTimer: (() => void) | null = null;
+  #working: Promise<void> = Promise.resolve();
+  #isQueued = false;
+  #isStopped = false;
+
+  constructor(deps: TagFollowerDeps, records: readonly TagsRecord[]) {
+    this.#records = new Map(records.map((record) => [record.target, record]));
+    const save = async (record: TagsRecord): Promise<void> => {
+      await deps.save(record);
+      this.#records.set(record.target, record);
+    };
+    this.#deps = { ...deps, save };
+  }
+
+  /** `liveIncarnation` is `undefined` while the project is down or busy. */
+  statusOf(target: string, liveIncarnation: string | undefined): FollowedTagsStatus | undefined {
+    const at = this.#deps.timeOf(target);
+    if (at === undefined) return undefined;
+    const { check = null, update = null } = this.#records.get(target) ?? {};
+    return {
+      at,
+      checkedAt: check && new Date(check.atMs).toISOString(),
+      failure: check?.failure ?? null,
+      heldBack: update?.transaction && update.incarnation === liveIncarnation ? Object.keys(update.images) : [],
+    };
+  }
+
+  /** Runs the checks that are due, after those under way. Without a project that follows tags, it sets no timer. */
+  look(): Promise<void> {
+    if (this.#isQueued || this.#isStopped) return this.#working;
+    this.#isQueued = true;
+    this.#working = this.#working.then(async () => {
+      this.#isQueued = false;
+      const targets = this.#deps.targets();
+      for (const target of targets) await this.#checkIfDue(target).catch((fault: unknown) => this.#deps.onFault(fault));
+      this.#cancelTimer?.();
+      if (targets.length === 0 || this.#isStopped) return;
+      this.#cancelTimer = this.#deps.timers.after(LOOK_AGAIN_MS, () => void this.look());
+    });
+    return this.#working;
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancelTimer?.();
+    await this.#working;
+  }
+
+  async #checkIfDue(target: string): Promise<void> {
+    const deps = this.#deps;
+    const [schedule, nowMs] = [dailySchedule(deps.timeOf(target) ?? ''), deps.clock.wallMs()];
+    const dueMs = schedule && dueTime(schedule, nowMs - WINDOW_MS, nowMs);
+    const record = this.#records.get(target) ?? { schema: 'idunn.followed-tags/v1', target, check: null, update: null };
+    if (dueMs === null || dueMs === record.check?.dueMs || this.#isStopped || (await this.#isUpdating(nowMs))) return;
+    const checked = await checkTags(deps, record);
+    const update = checked.ok ? checked.value : record.update;
+    if (update === 'later' || (this.#isStopped && !checked.ok)) return;
+    const failure = checked.ok ? null : checked.refusal.reason;
+    await deps.save({ ...record, update, check: { dueMs, atMs: deps.clock.wallMs(), failure } });
+    if (!checked.ok) deps.onFailure(target, checked.refusal);
+  }
+
+  /** An update that is stuck must not keep the other projects from theirs. */
+  async #isUpdating(nowMs: number): Promise<boolean> {
+    for (const { check, update } of this.#records.values()) {
+      const isRecent = check !== null && nowMs - check.atMs < WINDOW_MS / 4;
+      if (isRecent && update?.transaction && (await this.#deps.isRunning(update.transaction))) return true;
+    }
+    return false;
+  }
+}

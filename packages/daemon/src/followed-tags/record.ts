@@ -1,0 +1,31 @@
+import type { RecordKey, RecordKind } from '@idunn/kernel';
+import { z } from 'zod';
+
+export const tagsSchema = z.strictObject({
+  schema: z.literal('idunn.followed-tags/v1'),
+  target: z.string(),
+  /** The last check that has ended. `dueMs` is the time for which it was scheduled. */
+  check: z.strictObject({ dueMs: z.number(), atMs: z.number(), failure: z.string().nullable() }).nullable(),
+  /** The last update. Its operation id is recorded first, so that a repeat runs it once (I6, I12). */
+  update: z
+    .strictObject({
+      /** The incarnation that was live before. */
+      incarnation: z.string(),
+      images: z.record(z.string(), z.string()),
+      operationId: z.string(),
+      transaction: z.string().nullable(),
+    })
+    .nullable(),
+});
+export type TagsRecord = z.infer<typeof tagsSchema>;
+
+export const TAGS_KIND: RecordKind = {
+  space: 'journal',
+  kind: 'followed-tags',
+  versions: { 'idunn.followed-tags/v1': tagsSchema },
+};
+
+export const keyOfTags = (target: string): RecordKey => ({ space: TAGS_KIND.space, kind: TAGS_KIND.kind, id: target });
+
+/** Who asks for an update, in the history. */
+export const TAGS_ACTOR = 'follow-tags';

@@ -1,0 +1,85 @@
+import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
+import { ok, StoreFault } from '@idunn/kernel';
+import type { ApiParts } from '../api/deps.ts';
+import { checkCommand } from '../api/ending-routes.ts';
+import type { DaemonContext } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
+import type { Notify } from '../notify/compose.ts';
+import type { IdleProject } from './check.ts';
+import { TagFollower, type TagFollowerDeps } from './follower.ts';
+import { keyOfTags, TAGS_KIND, tagsSchema } from './record.ts';
+
+const PULL_LIMIT_MS = 30 * 60_000;
+
+export interface FollowedTags extends Pick<TagFollower, 'statusOf' | 'stop'> {
+  start(): void;
+  hear(event: EngineEvent): void;
+}
+
+/** `api` is asked at each use, because the API shows the follower's status. */
+export async function followTags(
+  context: DaemonContext,
+  drivers: Drivers,
+  api: () => ApiParts,
+  notify: Pick<Notify, 'tellPeople'>,
+): Promise<FollowedTags> {
+  const { store, fleet, machine, log } = context;
+  const stopped = new AbortController();
+  const timeOf = (target: string): string | undefined => {
+    const binding = fleet.last.fleet.bindings.get(target)?.binding;
+    return binding?.preview_of === undefined ? binding?.compose?.follow_tags : undefined;
+  };
+  const deps: TagFollowerDeps = {
+    ...machine,
+    timeOf,
+    targets: () => [...fleet.last.fleet.bindings.keys()].filter((target) => timeOf(target) !== undefined),
+    idle: (target) => idleProject(context, api(), target),
+    newerImages(target, release) {
+      const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PULL_LIMIT_MS)]);
+      return drivers.hosts.local.containers.newerImages(target, release, signal);
+    },
+    refusalOf: async (id) => (await api().engine.transaction(id))?.result?.refusal?.code,
+    isRunning: async (id) => (await api().engine.transaction(id))?.result === null,
+    async submit(command) {
+      const checked = await checkCommand(api(), command, ok('known'));
+      return checked.ok ? api().engine.submit(command) : checked;
+    },
+    async save(next) {
+      const { kind } = await store.commit({ mutations: [{ key: keyOfTags(next.target), expect: 'any', next }] });
+      if (kind !== 'committed') throw new StoreFault('store-write-failed', kind);
+    },
+    onFailure: (target, { reason, remedy }) =>
+      notify.tellPeople({
+        title: `[${fleet.last.fleet.id}] ${target}: the check for new images failed`,
+        detail: reason,
+        footer: [`What to do: ${remedy} Idunn checks again tomorrow.`],
+        isUrgent: false,
+      }),
+    onFault: (err) => log.warn({ err, part: 'follow-tags' }, 'the tags were not checked'),
+  };
+  const records = (await recordsOf(store, TAGS_KIND, null)).map(({ value }) => tagsSchema.parse(value));
+  const follower = new TagFollower(deps, records);
+  return {
+    statusOf: (target, liveIncarnation) => follower.statusOf(target, liveIncarnation),
+    start: () => void follower.look(),
+    hear({ event, target }) {
+      if (event === 'outcome' && timeOf(target) !== undefined) void follower.look();
+    },
+    stop() {
+      const stopping = follower.stop();
+      stopped.abort();
+      return stopping;
+    },
+  };
+}
+
+async function idleProject({ store }: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
+  // An update would wait for the end of a freeze, and then run at an hour that nobody chose.
+  if ((await api.engine.target(target))?.freezes.length !== 0) return null;
+  const held = await store.get(keyOf('target', target));
+  if (held === null) return null;
+  const record = held.value as unknown as TargetRecord;
+  const live = onDuty(record);
+  if (live === null || record.down !== undefined || record.queue.length > 0) return null;
+  return { generation: held.generation, incarnation: live.incarnation, release: live.release, revision: live.revision };
+}

@@ -1,0 +1,50 @@
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { imageName } from '@idunn/kernel/dockerfile';
+import type { ComposeContext } from '../context.ts';
+import type { ImageWork } from './call.ts';
+import { type EngineImage, inspectImage, tagImage } from './engine.ts';
+import { readImageList, registryDigest } from './list.ts';
+import { pullImage, type WantedImage } from './pull.ts';
+
+/** For each tag of a release that now names another image, the `REPOSITORY@DIGEST` of that image. */
+export async function newerImages(
+  context: ComposeContext,
+  target: string,
+  release: Digest,
+  signal: AbortSignal,
+): Promise<Outcome<Readonly<Record<string, string>>>> {
+  const images = await readImageList(context, release);
+  if (images === null) {
+    return refused(refusal('release-missing', `The release ${release} of ${target} has no list of its images.`));
+  }
+  return context.inBackground('images', signal, async (stop) => {
+    const work: ImageWork = { context, target, signal: stop, line: () => {}, redact: (text) => text };
+    const byName = new Map(Object.values(images).map((image) => [image.name, image]));
+    const newer = new Map<string, string>();
+    for (const { id, name, pulledAs, platform } of byName.values()) {
+      if (name === null || pulledAs === null || name.includes('@')) continue;
+      const newest = await pullAside(work, { name, platform }, id);
+      if (!newest.ok) return newest;
+      const digest = newest.value.Id === id ? null : registryDigest(name, newest.value);
+      if (digest !== null) newer.set(name, digest);
+    }
+    return ok(Object.fromEntries(newer));
+  });
+}
+
+/**
+ * Pulls an image, and then moves the engine's tag back. Otherwise the next deployment of any project would take an
+ * image that may just have failed its trial.
+ */
+async function pullAside(work: ImageWork, wanted: WantedImage, liveId: Digest): Promise<Outcome<EngineImage>> {
+  const { engine } = work.context;
+  const before = await inspectImage(engine, wanted.name);
+  const pulled = before.ok ? await pullImage(work, wanted) : before;
+  if (!pulled.ok) return pulled;
+  const earlierId = (before.ok && before.value?.Id) || liveId;
+  const reference = imageName(wanted.name)?.reference;
+  const tag = pulled.value.RepoTags.find((one) => imageName(one)?.reference === reference);
+  if (tag === undefined || pulled.value.Id === earlierId) return pulled;
+  const moved = await tagImage(engine, earlierId, tag);
+  return moved.ok ? pulled : moved;
+}
