@@ -78,7 +78,7 @@ export async function byCompose(scope: Scope, fleet: Fleet, megabytes: number): 
 export async function byIdunn(scope: Scope, fleet: Fleet, megabytes: number): Promise<Deploy> {
   const name = `app-${megabytes}`;
   const project = await addProject(fleet, name, filesOf(name, megabytes, await freePort()));
-  await project.firstUp();
+  await project.must('up', project.name, '--yes', '--allow-root', '--take-over', 'none');
   scope.after(async () => void (await project.idunn('remove', name, '--confirm', name, '--no-backup')));
   const url = await project.url();
   const [store = assert.fail('no store of images')] = globSync(join(fleet.work, '*/.project-images'));

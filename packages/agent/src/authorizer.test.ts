@@ -290,7 +290,7 @@ const CALLS_BY_POWER = {
   static: 'site.install,check,flip,serve',
   backups: 'backups.take,check,tryOut,list,remove',
   offsite: 'backups.read',
-  migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo',
+  migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
   restore: 'restore.verify,replace',
   secrets: 'secrets.give',
   contracts: 'contracts.check',

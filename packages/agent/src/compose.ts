@@ -40,6 +40,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'site.flip',
   'restore.replace',
   'migration.run',
+  'migration.moveIn',
   'transfers.upload',
   'transfers.download',
 ]);

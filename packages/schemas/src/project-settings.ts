@@ -29,6 +29,8 @@ export const changeProjectRequest = z.strictObject({
   health: word.optional(),
   /** A time of day, as in the binding. `null` ends the updates. */
   followTags: word.nullable().optional(),
+  /** The project of plain Compose to take over; `null` for none. */
+  takeOver: word.nullable().optional(),
   /** Added to those of the binding. */
   grants: words.optional(),
   /** Added to those of the binding, by their path in the repository. */

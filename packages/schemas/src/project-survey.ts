@@ -20,7 +20,7 @@ export const surveyedService = z.object({
   dependsOn: z.array(z.string()),
 });
 
-/** What Compose read in a commit, before anything is granted. It holds no value of a variable. */
+/** What Compose read in a commit, before anything is granted. Only `oldProject` holds values of variables. */
 export const projectSurvey = z.object({
   schema: z.literal('idunn.project-survey/v1'),
   commit: z.string(),
@@ -45,6 +45,26 @@ export const projectSurvey = z.object({
   neededGrants: z.array(projectGrant),
   /** Such as sources that are mounted, or a development server. */
   warnings: z.array(z.string()),
+  /** The projects of plain Compose on the machine that have this one's name or services, the likeliest first. */
+  plainProjects: z.exactOptional(
+    z.array(
+      z.object({
+        name: z.string(),
+        directory: z.string().nullable(),
+        match: z.enum(['name', 'services']),
+        isRunning: z.boolean(),
+      }),
+    ),
+  ),
+  /** The project that a draft is to take over: its published ports, and its untracked files in base64. */
+  oldProject: z.exactOptional(
+    z.object({
+      ports: z.array(
+        z.object({ service: z.string(), port: z.int(), protocol: z.string(), host: z.string(), published: z.int() }),
+      ),
+      files: z.record(z.string(), z.string()),
+    }),
+  ),
 });
 
 export type ProjectGrant = z.infer<typeof projectGrant>;

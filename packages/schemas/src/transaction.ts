@@ -48,6 +48,8 @@ export const migrationAnswer = z.object({
           notes: z.array(z.string()),
           /** The old version worked on the copy after the new one had. */
           hasOldSurvived: z.boolean(),
+          /** The project of plain Compose that this deployment takes over. */
+          movesFrom: z.exactOptional(z.string()),
         }),
       ),
     }),

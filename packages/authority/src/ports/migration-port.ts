@@ -107,6 +107,22 @@ export interface MigrationRehearsal extends ReplayedStart {
   readonly undo?: UndoOutlook;
 }
 
+/**
+ * `free-ports` stops what has the route's ports. `copy` stops the rest, and finishes the copy. `check` changes nothing.
+ * `return` deletes the copy, and starts again what was stopped.
+ */
+export type MoveInStep = 'free-ports' | 'copy' | 'check' | 'return';
+
+export interface MoveInRequest extends Pick<StateChange, 'plan' | 'release'> {
+  readonly step: MoveInStep;
+}
+
+export interface MoveInReport {
+  readonly warnings: readonly string[];
+  /** Only for `check`: a client may have reached the release past its held route. */
+  readonly mayHaveServed?: boolean;
+}
+
 /** Changes a state between fence and grant. `RestorePort.replace` restores the backup. */
 export interface MigrationPort {
   /**
@@ -131,4 +147,6 @@ export interface MigrationPort {
   whyUnshared?(plan: Plan, signal: AbortSignal): Promise<string | null>;
   /** Drops what `backUp` has kept for a quick undo. The backup stays. */
   discardUndo?(grant: MigrationGrant): Promise<Outcome<'discarded'>>;
+  /** One step of taking over the project that the rehearsal named as `movesFrom`. Safe to repeat. */
+  moveIn?(request: MoveInRequest, signal: AbortSignal): Promise<Outcome<MoveInReport>>;
 }

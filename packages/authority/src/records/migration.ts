@@ -60,6 +60,7 @@ export const databaseFindingsSchema = z.strictObject({
       missed: findings.exactOptional(),
       notes: findings,
       hasOldSurvived: z.boolean(),
+      movesFrom: nameSchema.exactOptional(),
     })
     .exactOptional(),
 });
@@ -115,6 +116,10 @@ export const fencedMigration = ({ migration }: { readonly migration?: Migration 
   migration?.overlap || migration?.skipped ? undefined : migration;
 
 export const breaksIncumbent = ({ database }: Migration): boolean => (database?.breaksOld.length ?? 0) > 0;
+
+/** The project outside Idunn whose data and ports this first deployment takes over. */
+export const movesFrom = (migration: Pick<Migration, 'database'> | undefined): string | undefined =>
+  migration?.database?.containers?.movesFrom;
 
 export function migrationView(migration: Migration | undefined): { readonly migration?: MigrationView } {
   if (migration === undefined) return {};

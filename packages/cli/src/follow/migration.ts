@@ -40,7 +40,7 @@ export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): 
   const { migration, outcome } = event;
   // The refusal describes the state then.
   if (outcome === 'operator-required') return [];
-  if (migration?.database !== undefined) return databaseLines(migration).map(printable);
+  if (migration?.database !== undefined) return [...databaseLines(migration), ...movedLines(event)].map(printable);
   const isUndone = /^(?:aborted|cancelled|expired|rolled-back)$/.test(outcome);
   return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];
 }
@@ -51,6 +51,12 @@ function databaseLines(migration: Migration): string[] {
   const label = database?.containers === undefined ? 'backup' : 'snapshot';
   const rows = [...findingRows(migration), ...(backup === null ? [] : [[label, backup] as const])];
   return rows.map(([name, text]) => `  ${name.padEnd(13)}${text}`);
+}
+
+function movedLines({ migration, outcome }: OutcomeEvent): string[] {
+  const from = migration?.database?.containers?.movesFrom;
+  if (from === undefined || outcome !== 'admitted') return [];
+  return [`The old project ${from} is stopped, and no boot starts it. Its volumes keep the data up to now.`];
 }
 
 function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {

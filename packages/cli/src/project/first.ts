@@ -22,6 +22,7 @@ import { askGrants } from './grants.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { renderSurvey, renderWebsite } from './render.ts';
 import { addDomains } from './settings.ts';
+import { oldAddress, surveyWithTakeOver } from './take-over.ts';
 import {
   type Interview,
   offerUpload,
@@ -121,7 +122,9 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
     mayHaveChanges: true,
   });
   if (!pushed.ok) return pushed;
-  const survey = await surveyOf(interview, draft, options);
+  const survey = await surveyWithTakeOver(interview, draft, options, (old) =>
+    surveyOf(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options),
+  );
   if (!survey.ok) return survey;
   const dockerfile = besideProject(project, 'Dockerfile');
   if (!options.compose && hasOnlyHelpers(survey.value.services) && (await clone.committed()).includes(dockerfile)) {
@@ -143,7 +146,8 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
     // A website in the machine's network takes its own port there.
     ...(website.value?.name.split(':').slice(1).map(Number) ?? []),
   ];
-  const route = website.value && { ...routeOf(website.value, options, dialogue.isScript), avoid };
+  const kept = website.value && oldAddress(survey.value.oldProject, website.value, options);
+  const route = website.value && { ...routeOf(website.value, options, dialogue.isScript), ...kept, avoid };
   const { health, domain = [] } = options;
   const settings = await client.changeProject(target, {
     ...(website.value && route && { website: website.value.name, route, ...(health !== undefined && { health }) }),

@@ -3,6 +3,7 @@ import { type Answer, answered, declined } from '@idunn/client';
 import { isPortGrant, onLoopback, openedDatabase } from '@idunn/init';
 import { table } from '../render/table.ts';
 import { type Dialogue, stopped } from './questions.ts';
+import { oldPortGrants } from './take-over.ts';
 import type { SurveyAnswer } from './values.ts';
 
 const ROOT = 'root';
@@ -10,10 +11,10 @@ const ROOT = 'root';
 /** Answers the grants to add to the binding. A no to the last question is a refusal. */
 export async function askGrants(
   dialogue: Dialogue,
-  { neededGrants, services }: Pick<SurveyAnswer, 'neededGrants' | 'services'>,
+  { neededGrants, services, oldProject }: Pick<SurveyAnswer, 'neededGrants' | 'services' | 'oldProject'>,
   { question, isFirst }: { readonly question: string; readonly isFirst: boolean },
 ): Promise<Answer<readonly string[]>> {
-  if (dialogue.isScript) return grantsOfScript(dialogue, neededGrants);
+  if (dialogue.isScript) return grantsOfScript(dialogue, neededGrants, oldPortGrants(oldProject, neededGrants));
   const databases = neededGrants.filter((one) => openedDatabase(one, services) !== undefined);
   const names = [...new Set(databases.map((one) => openedDatabase(one, services)))].join(' and ');
   const open = `The file opens the database port of ${names} to the internet. Open it? If not, it stays local.`;
@@ -33,7 +34,12 @@ export async function askGrants(
   return !agreed.ok ? agreed : agreed.value ? answered(grants) : stopped();
 }
 
-function grantsOfScript(dialogue: Dialogue, needed: SurveyAnswer['neededGrants']): Answer<readonly string[]> {
+function grantsOfScript(
+  dialogue: Dialogue,
+  all: SurveyAnswer['neededGrants'],
+  open: readonly string[],
+): Answer<readonly string[]> {
+  const needed = all.filter(({ grant }) => !open.includes(grant));
   const others = needed.filter((one) => onLoopback(one) === undefined);
   if (others.length > 0) {
     const words = others.flatMap(({ grant }) => (grant === ROOT ? ['--allow-root'] : ['--grant', grant]));
@@ -44,5 +50,6 @@ function grantsOfScript(dialogue: Dialogue, needed: SurveyAnswer['neededGrants']
     const wider = onLoopback(one) === one.grant ? '' : ` To open it to others: --grant ${one.grant}`;
     dialogue.say(`Granting ${onLoopback(one)}.${wider}`);
   }
-  return answered(needed.flatMap((one) => onLoopback(one) ?? []));
+  for (const grant of open) dialogue.say(`Granting ${grant}, as the old project has it.`);
+  return answered([...open, ...needed.flatMap((one) => onLoopback(one) ?? [])]);
 }

@@ -12,6 +12,7 @@ export interface ProjectOptions {
   readonly compose?: readonly string[];
   readonly grant?: readonly string[];
   readonly website?: string;
+  readonly takeOver?: string;
   readonly domain?: readonly string[];
   readonly agreeToTerms?: boolean;
   readonly port?: number;
@@ -33,6 +34,7 @@ export const SETTINGS = [
   'compose',
   'grant',
   'website',
+  'takeOver',
   'domain',
   'port',
   'containerPort',
@@ -65,6 +67,7 @@ export const projectOptions = (): readonly Option[] => [
     new Option('--follow-tags <time>', 'try new images and update, daily at a time such as 04:00; or off').argParser(
       timeOfDay,
     ),
+    new Option('--take-over <project>', 'stop this project of plain Compose and go on with its data, or none'),
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
   new Option('--yes', 'ask nothing: commit a first recipe and its patch, or take a compose file’s defaults').conflicts([

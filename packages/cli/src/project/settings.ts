@@ -16,7 +16,7 @@ export async function applySettings(
   options: ProjectOptions,
 ): Promise<Answer<unknown>> {
   const { environment, client } = context;
-  const { compose, grant = [], containerPort, health, port, tcp } = options;
+  const { compose, grant = [], containerPort, health, port, tcp, takeOver } = options;
   const here = compose && (await cloneHere(environment, options.from));
   if (here === null)
     return declined('init-repository-unusable', 'this is no Git repository', 'Use --compose in a clone.');
@@ -39,6 +39,7 @@ export async function applySettings(
     ...(files && settingOfFiles(files.value)),
     ...(website !== undefined && { website }),
     ...(health !== undefined && { health }),
+    ...(takeOver !== undefined && { takeOver: takeOver === 'none' ? null : takeOver }),
     ...(needsRoute && { route: { ...(port !== undefined && { port }), ...(tcp && { protocol: 'tcp' }) } }),
     ...settingOfTags(options),
     grants: [...grant],

@@ -154,14 +154,16 @@ async function giveVariables(
 
 async function giveFiles(
   interview: Interview,
-  { missingFiles, files }: SurveyAnswer,
+  { missingFiles, files, oldProject }: SurveyAnswer,
   known: Map<string, string>,
   settled: Map<string, boolean>,
 ): Promise<Answer<boolean>> {
   const { dialogue, clone, target } = interview;
   const found: UntrackedFile[] = [];
   for (const { path, use } of missingFiles) {
-    const bytes = settled.get(path) === false ? null : await readIn(clone, path);
+    const old = oldProject?.files[path];
+    const content = old === undefined ? await readIn(clone, path) : Buffer.from(old, 'base64');
+    const bytes = settled.get(path) === false ? null : content;
     if (bytes !== null) found.push({ path, bytes, isEnvFile: use === 'env_file' });
     else if (use !== 'env_file') return lacksFile(path);
     else if (!settled.has(path) && !(await tellExample(interview, path))) {

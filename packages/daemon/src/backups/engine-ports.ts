@@ -42,6 +42,7 @@ export function withBackupSettings(
     ...(port.whyUnshared && { whyUnshared: port.whyUnshared.bind(port) }),
     ...(port.isUnchanged && { isUnchanged: port.isUnchanged.bind(port) }),
     ...(port.discardUndo && { discardUndo: port.discardUndo.bind(port) }),
+    ...(port.moveIn && { moveIn: port.moveIn.bind(port) }),
   });
   // Getters, because an agent's ports follow its greeting.
   return {

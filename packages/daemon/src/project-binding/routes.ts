@@ -1,9 +1,10 @@
-import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ProjectDeps } from './change.ts';
+import { projectStage } from './stage.ts';
 
 /** These routes write the operator's grants. So no tenant, restricted key or page may call them (I11). */
 export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
@@ -25,7 +26,11 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
     withDeps(async ({ context, drivers }) => {
       const reading = await context.fleet.readFor(target);
       if (!reading.ok) return reading;
-      return drivers.hosts.local.release.surveyProject({ target, ...(ref !== null && { ref }) }, signal);
+      const survey = await drivers.hosts.local.release.surveyProject({ target, ...(ref !== null && { ref }) }, signal);
+      if (!survey.ok || projectStage(reading.value.fleet.bindings.get(target)) === 'draft') return survey;
+      // It holds the old project's secrets, which only the first `up` needs.
+      const { oldProject: _, ...rest } = survey.value;
+      return ok(rest);
     }),
   );
   serve('changeProject', { knows }, ({ params, body, by }) =>

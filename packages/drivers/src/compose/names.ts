@@ -54,6 +54,9 @@ export const privateDirectory = ({ directories }: Machine, name: string): string
 /** A named volume, relative to the data directory. */
 export const volumePath = (name: string): string => join('volumes', name);
 
+/** The folder of a backup's data in which plain Compose runs the project. */
+export const PLAIN_PATH = 'plain';
+
 /** While Compose reads a project, it sees the tree at this path. So every relative path of the model begins with it. */
 export const TREE_PATH = '/.idunn/beside/1/2/tree';
 /** `~` in a compose file. */

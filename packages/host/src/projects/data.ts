@@ -82,6 +82,8 @@ export function openProjectData(
       async rehearse(change, signal, progress) {
         if (!isProject(change)) return usual.rehearse(change, signal, progress);
         const { driver, context, snapshots } = await load();
+        const moving = await driver.rehearseMoveIn(context, change, signal, progress);
+        if (moving !== null) return moving;
         const rehearsed = await driver.rehearseProject(context, change, signal, progress);
         return rehearsed.ok ? snapshots.prepare(change, rehearsed.value, signal, progress) : rehearsed;
       },
@@ -101,6 +103,7 @@ export function openProjectData(
         isProject(grant) ? load().then(({ snapshots }) => snapshots.isUnchanged(grant)) : usual.isUnchanged(grant),
       whyUnshared: (plan, signal) => usual.whyUnshared(plan, signal),
       discardUndo: (grant) => usual.discardUndo(grant),
+      moveIn: (request, signal) => load().then(({ driver, context }) => driver.moveIn(context, request, signal)),
     };
     return { ...port, trials, scrubBackup: usual.scrubBackup, runningBy: (tasks) => usual.runningBy(tasks) };
   }

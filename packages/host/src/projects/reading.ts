@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { ok } from '@idunn/kernel';
 import { PROJECT_ARTIFACTS, PROJECT_STORE, type ProjectPort, stagePaths, stagesDirectory } from '@idunn/release';
 import type { Projects } from './projects.ts';
 
@@ -9,11 +10,14 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
     async outline(order, stage, signal, unstaged) {
       const { driver, context } = await projects.load();
       await driver.writePlaceholders(treeOf(stage), unstaged);
-      return driver.outlineProject(context, order, treeOf(stage), signal);
+      const outline = await driver.outlineProject(context, order, treeOf(stage), signal);
+      return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },
     async survey(order, stage, signal) {
       const { driver, context } = await projects.load();
-      return driver.surveyProject(context, order, treeOf(stage), signal);
+      return driver.surveyProject(context, order, treeOf(stage), signal, (...read) =>
+        driver.surveyEngine(context, order, ...read),
+      );
     },
     async abandoned({ root, release, outline }, next) {
       const { driver, context } = await projects.load();

@@ -119,6 +119,15 @@ export const migration: CallRows<MigrationPort> = {
     optional: true,
   },
   discardUndo: { args: grant, answer: done('discarded'), about: ofState, long: 'own', optional: true },
+  moveIn: {
+    args: z.tuple([
+      object({ plan: stateful, release: digest, step: z.enum(['free-ports', 'copy', 'check', 'return']) }),
+    ]),
+    answer: outcome(object({ warnings: list(text), mayHaveServed: z.boolean().exactOptional() })),
+    about: (asked) => ({ ...ofState(asked), plan: asked.plan, launch: asked.plan.launch }),
+    long: 'shared',
+    optional: true,
+  },
 };
 
 const restoring = {

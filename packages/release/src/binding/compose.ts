@@ -38,6 +38,7 @@ export const composeTable = z.strictObject({
     .max(GRANT_LIMIT)
     .default([]),
   untracked: z.record(relativePath, untrackedFile).default({}),
+  take_over: name.optional(),
 });
 
 export type ComposeBinding = z.infer<typeof composeTable>;

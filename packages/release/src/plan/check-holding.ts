@@ -26,11 +26,12 @@ export function checkPorts(
   });
 }
 
-/** The host facts as they will be after the programs that hold the ports have exited. */
-export const withPortsFreed = (host: HostFacts): HostFacts => ({
-  ...host,
-  barred: Object.fromEntries(Object.entries(host.barred ?? {}).filter(([, bar]) => bar?.kind !== 'taken')),
-});
+/** The host facts as they will be after the programs that hold these ports, or else any, have exited. */
+export function withPortsFreed(host: HostFacts, ports?: readonly number[]): HostFacts {
+  const isFreed = (address: string): boolean => ports?.some((port) => address.endsWith(`:${port}`)) ?? true;
+  const bars = Object.entries(host.barred ?? {}).filter(([address, bar]) => bar?.kind !== 'taken' || !isFreed(address));
+  return { ...host, barred: Object.fromEntries(bars) };
+}
 
 /**
  * I1: if one build must stop before the next may run, Idunn must be able to prove that all of its processes have

@@ -13,6 +13,8 @@ export interface ProjectOrder extends ProjectFiles {
   /** Where the route listens and redirects. Empty without a route. */
   readonly routeAddresses: readonly ListenAddress[];
   readonly grants: readonly string[];
+  /** The project of plain Compose to take over. */
+  readonly takeOver?: string;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];
@@ -28,6 +30,8 @@ export interface ProjectOutline {
   readonly covers: Readonly<Record<string, readonly string[]>>;
   /** The longest that the containers may take to stop, one after another. */
   readonly graceMs: number;
+  /** The TCP ports that a project which is still to be taken over has now. */
+  readonly freedPorts?: readonly number[];
   readonly warnings: readonly string[];
 }
 

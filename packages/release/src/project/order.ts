@@ -23,6 +23,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
     routeAddresses: listenAddresses(binding),
     grants,
+    ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
     environment: Object.fromEntries(
       Object.entries(environment).flatMap(([name, value]) => {
         if (isSecretReference(value)) return [];

@@ -65,7 +65,7 @@ export function createProjectReader(ports: ReleaseServicePorts, collector: Colle
   }
 
   async function hasFreePorts({ target, node }: Binding, outline: ProjectOutline): Promise<Outcome<ProjectOutline>> {
-    const { ports: published } = outline.contract;
+    const published = outline.contract.ports.filter(({ listen }) => !outline.freedPorts?.includes(listen.port));
     if (published.length === 0) return ok(outline);
     const nothing = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
     const { barred } = await ports.host.look({ target, ...nothing, listen: published.map(({ listen }) => listen) });

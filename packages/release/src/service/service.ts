@@ -6,7 +6,7 @@ import { refusedFaults } from '../configuration/fault.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { isPackagePlan, type ResolvedPackage } from '../package/source.ts';
-import { withPortsFreed } from '../plan/check-holding.ts';
+import { checkPorts, withPortsFreed } from '../plan/check-holding.ts';
 import { checkHost } from '../plan/check-host.ts';
 import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
 import { planDigest, servicePlan } from '../plan/compile.ts';
@@ -95,7 +95,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (!request.ok) return request;
     const seen = await host.look(hostQuestions(fleet, bound));
     if (seen.ungranted !== undefined) return refused(seen.ungranted);
-    const hostFacts = portsTaken === true ? withPortsFreed(seen) : seen;
+    // For a take-over, the ports are checked below, once the outline says which of them the old project has.
+    const hostFacts = portsTaken === true || bound.binding.compose?.take_over ? withPortsFreed(seen) : seen;
     const faults = checkHost(fleet, bound, machine, hostFacts);
     // A source on this machine costs no download, so what the recipe lacks is named together with these.
     const isNear = bound.binding.source.origin === PUSHED_ORIGIN || bound.binding.source.origin?.startsWith('/');
@@ -113,6 +114,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (trial && bound.binding.compose) return refused(notTried(target));
     const read = bound.binding.compose && (await projects.outline(bound.binding, facts, choices, signal));
     if (read?.ok === false) return faults.length > 0 ? refusedFaults(faults) : read;
+    const taken = read?.value.freedPorts && checkPorts(bound, withPortsFreed(seen, read.value.freedPorts));
+    if (taken !== undefined && taken.length > 0) return refusedFaults(taken);
     const providers = await chooseProviders(ports, fleet, recipe.value.recipe, bound.binding);
     if (!providers.ok) return providers;
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts, project: read?.value };

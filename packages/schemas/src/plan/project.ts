@@ -49,6 +49,8 @@ export const compose = z.object({
   ports: z.array(publishedPort),
   /** One sentence for each way in which Idunn runs the project otherwise than it is written. */
   changes: z.array(z.string()),
+  /** The project of plain Compose whose data and ports the first deployment takes. */
+  takeOver: z.exactOptional(z.string()),
 });
 
 /** The part of a state's contract that only a Compose project has. */

@@ -16,6 +16,7 @@ const up = (ref: string): Deed => ({ kind: 'up', ref });
 const FIRST = up('good/1');
 const killWebsite: Deed = ({ sim }) => sim.kill('app');
 const BREAKING = { trial: 'breaks-old' } as const;
+const MOVING = { takeOver: 'works' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
 interface Course {
@@ -23,8 +24,8 @@ interface Course {
   /** The crashes strike during the last of them. */
   readonly deeds: readonly Deed[];
   readonly running: string;
-  /** What the last deed starts. */
-  readonly starts: readonly string[];
+  /** What the last deed starts, unless that depends on the timing. */
+  readonly starts?: readonly string[];
   readonly restores?: number;
 }
 
@@ -41,6 +42,30 @@ const COURSES: Readonly<Record<string, Course>> = {
     deeds: [up('exits-after-grant/1')],
     running: '',
     starts: ['migrate exits-after-grant/1', 'database', 'worker'],
+  },
+  'a take-over': {
+    project: MOVING,
+    deeds: [FIRST],
+    running: OLD,
+    starts: ['copy', 'migrate good/1', 'database', 'worker'],
+  },
+  'a take-over whose copy fails': { project: { takeOver: 'copy-fails' }, deeds: [FIRST], running: 'old', starts: [] },
+  'a take-over whose start fails': {
+    project: MOVING,
+    deeds: [up('says-failed/1')],
+    running: 'old',
+    starts: ['copy', 'migrate says-failed/1', 'database', 'worker'],
+  },
+  'a take-over after one that failed': {
+    project: MOVING,
+    deeds: [up('says-failed/1'), up('good/2')],
+    running: NEW,
+    starts: ['copy', 'migrate good/2', 'database', 'worker'],
+  },
+  'the correction of a take-over that failed after clients may have written': {
+    project: { ...MOVING, bypassesRoute: true },
+    deeds: [up('says-failed/1'), up('good/2')],
+    running: NEW,
   },
   'a deployment': { deeds: [FIRST, up('good/2')], running: NEW, starts: ['migrate good/2', 'worker'] },
   'a deployment that breaks the old version': {
@@ -112,7 +137,7 @@ for (const [name, course] of Object.entries(COURSES)) {
     const calm = await play(course, {});
     assert.deepEqual(
       [calm.violations(), calm.running(), calm.starts, calm.containers.restores],
-      [[], running, starts, restores],
+      [[], running, starts ?? calm.starts, restores],
     );
     assert.ok(calm.to > calm.from + 4);
     for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 13)) {
@@ -140,6 +165,17 @@ for (const [name, strike] of Object.entries(STRIKES)) {
     }
   });
 }
+
+test('C5: one of the two projects runs in the end, whenever the machine reboots in a take-over', async () => {
+  for (const ref of ['good/1', 'says-failed/1']) {
+    for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 23)) {
+      const course = { project: MOVING, deeds: [up(ref)], running: OLD };
+      const struck = await play(course, {}, {}, ({ world, sim }) => world.time.after(afterMs, () => sim.reboot()));
+      assert.deepEqual([struck.violations(), afterMs], [[], afterMs]);
+      assert.ok([OLD, 'old'].includes(struck.running()), `${struck.running()} after ${afterMs} ms`);
+    }
+  }
+});
 
 test('the checkers catch a restore over what a kept container wrote, and a container left running', async () => {
   const forgetsKept: typeof decide = (tx, e) => {

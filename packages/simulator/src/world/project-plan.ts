@@ -5,6 +5,8 @@ export interface SimulatedProject {
   /** What the trial finds of the old version on the migrated copy. By default it survives. */
   readonly trial?: 'breaks-old' | 'untried';
   readonly bypassesRoute?: true;
+  /** Plain Compose runs the project, and the first deployment takes it over. */
+  readonly takeOver?: 'works' | 'copy-fails';
 }
 
 export function withProject(plan: Plan, project: SimulatedProject | undefined): Plan {

@@ -1,4 +1,5 @@
 import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/release';
+import { movesFrom } from '../../records/migration.ts';
 import { handoverEndsFirst, handoverOverlaps } from '../checks/strategy.ts';
 import { isPast, sinceMs } from '../steps/deadline.ts';
 import { act, type Decision, wait } from '../steps/decision.ts';
@@ -18,11 +19,11 @@ export const HOPEFUL_RELAUNCHES = 2;
  * True if a process was serving and a successor is expected. Clients of a program that keeps crashing get their 503
  * quickly.
  */
-const isWorthWaiting = ({ kind, state, handover }: HandoverContext): boolean =>
+const isWorthWaiting = ({ tx, kind, state, handover }: HandoverContext): boolean =>
   kind !== 'restart' &&
   state.stuck === null &&
   handover.relaunches <= HOPEFUL_RELAUNCHES &&
-  (kind === 'return' || handover.predecessors.length > 0);
+  (kind === 'return' || handover.predecessors.length > 0 || movesFrom(tx.migration) !== undefined);
 
 /**
  * A hold has two durations. During `termMs` the router sends no request to any member. `termMs` is short, so that a

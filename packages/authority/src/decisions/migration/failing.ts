@@ -1,6 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 import { traitsOf } from '@idunn/release';
-import { breaksIncumbent, type Migration } from '../../records/migration.ts';
+import { breaksIncumbent, type Migration, movesFrom } from '../../records/migration.ts';
 import { runsBeforeGrant } from '../checks/strategy.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';
 import { type Persist, persist, resultAbout } from '../steps/decision.ts';
@@ -14,20 +14,21 @@ import { isOvertaken } from './rows.ts';
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;
-  if (migration.withoutBackup || migration.keepsUnchanged || isOvertaken(h)) return 'return';
-  const { cut } = e.target;
-  if (cut === undefined) throw new Error('a candidate is launched only after its cut');
+  if (isOvertaken(h)) return 'return';
   const mayHaveRun = mayBeGranted(handover) || runsBeforeGrant(plan);
   const worksUnrouted = plan.route === null || traitsOf(plan.state).bypassesRoute;
   const mayHaveServed = migration.step === 'proven' || (worksUnrouted && mayHaveRun);
+  const served = mayHaveServed ? ({ served: true } as const) : {};
+  const undoing = persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
+  if (movesFrom(migration)) return undoing;
+  if (migration.withoutBackup || migration.keepsUnchanged) return 'return';
+  const { cut } = e.target;
+  if (cut === undefined) throw new Error('a candidate is launched only after its cut');
   const survives = !breaksIncumbent(migration);
   // A migration that keeps the schema leaves a state that the incumbent can open, as after any deployment.
   const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
   if (mayHaveServed && keepsSchema && survives) return 'return';
-  if (!cut.whole || (migration.reversible && !mayHaveServed)) {
-    const served = mayHaveServed ? ({ served: true } as const) : {};
-    return persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
-  }
+  if (!cut.whole || (migration.reversible && !mayHaveServed)) return undoing;
   const [incumbent] = handover.predecessors;
   const fits = incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
   if (fits && survives) return 'return';

@@ -1,5 +1,5 @@
 import { type Plan, startKindOf, traitsOf } from '@idunn/release';
-import type { DatabaseFindings, Migration } from '../../records/migration.ts';
+import { type DatabaseFindings, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import { mayOverlap } from '../checks/strategy.ts';
@@ -41,6 +41,7 @@ export function withFindings(
   rehearsed: Migration,
   database: DatabaseFindings,
 ): Migration {
+  if (movesFrom({ database })) return { ...rehearsed, database, withoutBackup: true };
   const { admitted, stranded, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
   const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);

@@ -1,5 +1,5 @@
 import { refusal } from '@idunn/kernel';
-import { breaksIncumbent, fencedMigration, type Migration, type OpenCut } from '../../records/migration.ts';
+import { breaksIncumbent, fencedMigration, type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
 import { passPermit } from '../checks/permit.ts';
 import { backupVersionOf } from '../data-version/version.ts';
@@ -28,6 +28,7 @@ import {
   unmarked,
 } from './choose.ts';
 import { failedRun } from './grant.ts';
+import { moveIn } from './move-in.ts';
 import { awaitRows, finishMove, isOvertaken, isVacant, vacate } from './rows.ts';
 import { grantOf, undo } from './undo.ts';
 import { judgeUndo } from './undo-outlook.ts';
@@ -61,6 +62,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   if (migration.step !== 'ran') yield* passPermit({ tx, e, subject: h.handover.successor.subject }, 'restart');
   const limit = migration.step === 'ran' ? 'handoverMs' : 'sealMs';
   if (isPast(e, untilMs)) yield fail(outOfTime(`Time ran out in ${named(migration)}.`, h.plan, limit));
+  if (migration.step === 'rehearsed' && movesFrom(migration)) return yield* moveIn(h, migration);
   if (migration.step === 'rehearsed') return yield* fenceAndBackUp(h, migration);
   yield* holdRoute(h);
   if (migration.step === 'ran') return yield* recordSchema(h, migration);

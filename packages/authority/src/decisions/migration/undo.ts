@@ -1,6 +1,6 @@
 import type { Refusal } from '@idunn/kernel';
 import { traitsOf } from '@idunn/release';
-import type { Migration, OpenCut } from '../../records/migration.ts';
+import { type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { backupVersionOf } from '../data-version/version.ts';
 import { stopKeptAfter } from '../handover/kept.ts';
@@ -16,6 +16,7 @@ import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '..
 import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
 import { grantFor, revokeGrant } from './grant.ts';
+import { undoMoveIn } from './move-in.ts';
 import { awaitRows, finishMove, vacate } from './rows.ts';
 
 export const grantOf = ({ tx, handover, plan }: HandoverContext, migration: Migration): MigrationAsks =>
@@ -30,6 +31,7 @@ export const undo = (h: HandoverContext, migration: Migration, why: Refusal): De
 
 function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Steps<Decision> {
   const { e, plan, handover, state } = h;
+  if (movesFrom(migration)) return yield* undoMoveIn(h, migration, why);
   if (migration.step === 'restored') return yield* resume(h, migration, why);
   if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
   // Every way back needs the database server, and only its row shows that no later holder has written (P6).

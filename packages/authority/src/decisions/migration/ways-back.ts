@@ -1,5 +1,5 @@
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import type { Migration } from '../../records/migration.ts';
+import { type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -19,6 +19,7 @@ export function withKeptChanges({ target, migration }: TransactionRecord, decisi
 function withDatabase(why: Refusal, target: string, migration: Migration, outcome: string): Refusal {
   const { step, tookMs, backup, database, failure } = migration;
   const saying = (text: string): Refusal => ({ ...why, reason: `${why.reason}\n${text}` });
+  if (movesFrom(migration)) return why;
   if (step === 'restored') return saying('Idunn restored the backup, which undid the changes of this deployment.');
   const mayHaveStarted = step === 'migrated' || step === 'proven';
   if (tookMs === null && (backup === null || !mayHaveStarted)) return why;

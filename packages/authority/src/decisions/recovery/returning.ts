@@ -1,5 +1,6 @@
 import { refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
+import { movesFrom } from '../../records/migration.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { takeoverRemedy } from '../checks/lease-check.ts';
@@ -63,7 +64,9 @@ function* returnToNobody(tx: TransactionRecord, e: DeployEvidence, state: Return
   yield* stopKeptAfter(e, plan, state.candidate.launch.id);
   // The next arrival adopts the rows as they are, so a failed arrival tries to revoke the lease once and does not wait.
   if (tx.request.kind !== 'arrive' || isRevocable(e, state)) yield* revokeLease(e, state, plan);
-  if (plan.route !== null) yield* emptyRoute(e, state);
+  // A project that was to be taken over has its port again.
+  const isPortReturned = movesFrom(tx.migration) !== undefined && tx.migration?.step === 'restored';
+  if (plan.route !== null && !isPortReturned) yield* emptyRoute(e, state);
   return persist({ ...state, settled: true, stuck: null }, { target: { takenBy: null } });
 }
 

@@ -16,7 +16,14 @@ import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { Freeze } from '../../ports/freeze-port.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import type { LeaseRows, Marking, OwnerClaim, SwapAnswer } from '../../ports/lease-port.ts';
-import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal } from '../../ports/migration-port.ts';
+import type {
+  MigrationBackup,
+  MigrationEnd,
+  MigrationGrant,
+  MigrationRehearsal,
+  MoveInReport,
+  MoveInStep,
+} from '../../ports/migration-port.ts';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { ReplayedBuild, ReplaySummary } from '../../ports/replay-port.ts';
 import type { ReplicaOrder } from '../../ports/replica-port.ts';
@@ -249,9 +256,12 @@ export interface EffectShapes extends SiteEffectShapes {
   /** Why a second process could not use the live files; `null` if it could. */
   'check-sharing': { asks: { plan: Digest }; answers: { unshared: string | null } };
   'discard-undo': { asks: MigrationAsks; answers: 'discarded' };
+  'move-in': { asks: { subject: Deployable; step: MoveInStep }; answers: MoveInReport };
   retire: { asks: { activation: string }; answers: 'retired' };
   /** Removes all members from the plan's route, and reads the route back. */
   'empty-route': { asks: { plan: Digest }; answers: 'emptied' };
+  /** Removes the plan's route, so that its port is free. */
+  'remove-route': { asks: { plan: Digest }; answers: 'removed' };
   /** Makes `member` the route's only one, unless the route leads to another activation that still exists. */
   'restore-route': { asks: { plan: Digest; member: RouteMember }; answers: 'published' | 'left' };
   /** Retires the spare activation that continuity minted in advance, if there is one. */
@@ -295,6 +305,7 @@ const OVERTAKEN: ReadonlySet<EffectKind> = new Set([
   'compare-state',
   'check-sharing',
   'discard-undo',
+  'move-in',
   'verify-backup',
   'replace-state',
   'open-channel',
@@ -339,6 +350,7 @@ export function effectKey(effect: Effect): string {
     case 'share':
     case 'observe-route':
     case 'empty-route':
+    case 'remove-route':
     case 'restore-route':
     case 'retire-spare':
     case 'read-freeze':
@@ -353,6 +365,8 @@ export function effectKey(effect: Effect): string {
       return `${effect.kind} ${effect.release} ${effect.added} ${effect.round}`;
     case 'stop-kept':
       return `${effect.kind} ${effect.round}`;
+    case 'move-in':
+      return `${effect.kind} ${effect.step}`;
     case 'order-replica':
       return `${effect.kind} ${effect.replica} ${effect.order.kind}`;
     case 'check-site':

@@ -85,6 +85,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'compare-state':
     case 'discard-undo':
       return migration(context, effect);
+    case 'move-in': {
+      const request = { plan: await planOf(context, effect.subject), release: effect.subject.release };
+      return machine.migration?.moveIn?.({ ...request, step: effect.step }, signal) ?? unfit(effect);
+    }
     case 'check-sharing':
       return checkSharing(context, effect);
     case 'verify-backup':
@@ -132,6 +136,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'empty-route': {
       const { route } = await planOf(context, effect);
       return route === null ? unfit(effect) : emptyRoute(machine.route, target, route);
+    }
+    case 'remove-route': {
+      const { route } = await planOf(context, effect);
+      return route === null ? unfit(effect) : machine.route.remove(route.name);
     }
     case 'restore-route':
       return restoreRoute(context, effect);

@@ -24,6 +24,10 @@ const freezes = new Turns();
 
 export interface ProjectCopyRequest extends MirrorPaths {
   readonly target: string;
+  /** The Compose project that writes the data, if that is not the target's own. */
+  readonly project?: string;
+  /** Directories that are not copied. */
+  readonly skipped?: readonly string[];
   /** The copy is a deployment's snapshot, and so must survive a power cut. */
   readonly isDurable?: boolean;
   readonly progress?: ReleaseProgress | undefined;
@@ -103,17 +107,17 @@ export class ProjectDataCopy {
     expectedMs: number,
     how: Readonly<{ checksCopy: boolean; isNear: boolean }>,
   ): Promise<Outcome<FinishedCopy>> {
-    const [context, { target }] = [this.#context, this.#request];
+    const [context, { target, project }] = [this.#context, this.#request];
     const step = { kind: 'finish', limitMs: freezeLimitMs(expectedMs), ...how } as const;
     let frozenMs = 0;
     for (let attempt = 1; ; attempt++) {
-      const before = await runningContainers(context, target);
+      const before = await runningContainers(context, target, project);
       const containers = before.ok ? before.value : [];
       const run = () => withThaw(context, target, containers, () => this.#run(step, containers));
       const copied = this.#copied(await freezes.take(`${context.fleet} ${target}`, run));
       if (!copied.ok) return copied;
       frozenMs += copied.value.frozenMs;
-      const after = await runningContainers(context, target);
+      const after = await runningContainers(context, target, project);
       const because = whyNotOneInstant(copied.value, before, after);
       if (because !== null && attempt < FREEZES_LIMIT && copied.value.frozenMs < step.limitMs) continue;
       if (because !== null) this.#notes.push(`it may not be of one instant: ${because}`);
@@ -128,7 +132,7 @@ export class ProjectDataCopy {
 
   /** Data must be backed up even while the engine is down. `#finish` says what that means. */
   async #containers(): Promise<readonly Freezable[]> {
-    const found = await runningContainers(this.#context, this.#request.target);
+    const found = await runningContainers(this.#context, this.#request.target, this.#request.project);
     return found.ok ? found.value : [];
   }
 
@@ -136,7 +140,8 @@ export class ProjectDataCopy {
     const [{ engine, timers, ids }, { from, to, index, isDurable = false }] = [this.#context, this.#request];
     const setting = { from, to, index, isDurable, socket: engine.socket, containers, daemon: process.pid };
     const how = { activation: ids.fresh('copy'), timers, signal: this.#signal, limitMs: STEP_LIMIT_MS };
-    return runDataCopier({ ...setting, ...step, skipped: this.#skipped }, how);
+    const skipped = [...this.#skipped, ...(this.#request.skipped ?? [])];
+    return runDataCopier({ ...setting, ...step, skipped }, how);
   }
 
   #copied(answer: CopierAnswer): Outcome<CopiedPass> {

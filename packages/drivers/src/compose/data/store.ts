@@ -9,6 +9,8 @@ import type { BackupDriver } from '../../state/backups/driver.ts';
 import type { StorePort } from '../../state/store/port.ts';
 import { namesIn } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
+import { addPlainProject } from '../move/move-out.ts';
+import { stagingRoot } from '../move/note.ts';
 import { factsOfCopy } from './facts.ts';
 import { holdsSnapshot, type PackingJob, pack, packingJobs } from './packing.ts';
 import { type ProjectCopyRequest, ProjectDataCopy } from './project-copy.ts';
@@ -38,7 +40,9 @@ export class ProjectStore {
         const copied = copy.ok ? await copy.value.complete() : copy;
         if (!copied.ok) return copied;
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
-        return ok({ ...facts, exactCopy: snapshotRoot(state) });
+        const root = snapshotRoot(state);
+        const lacks = await addPlainProject(this.deps.context, { target: about.target, root }, signal);
+        return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy: root });
       },
     };
   }
@@ -87,6 +91,7 @@ export class ProjectStore {
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
     const { context, backup } = this.deps;
     await this.packWaiting(target, this.#closed.signal);
+    await removeTree(stagingRoot(state));
     if (!isThere(snapshotRoot(state)) || (await packingJobs(context, target)).some(holdsSnapshot)) return;
     await backup.inTurn(state.root, () => removeTree(snapshotRoot(state)));
   }

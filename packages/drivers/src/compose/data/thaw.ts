@@ -12,8 +12,12 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories' | 'engine'>;
 const notesIn = ({ directories }: Machine): string => join(directories.runtime, 'frozen');
 
 /** The live containers that run now. One that a person has paused is left alone. */
-export async function runningContainers(machine: Machine, target: string): Promise<Outcome<readonly Freezable[]>> {
-  const listed = await machine.engine.list({ [LABEL.project]: projectName(machine, target) });
+export async function runningContainers(
+  machine: Machine,
+  target: string,
+  project: string = projectName(machine, target),
+): Promise<Outcome<readonly Freezable[]>> {
+  const listed = await machine.engine.list({ [LABEL.project]: project });
   if (!listed.ok) return listed;
   const running = listed.value.filter(({ State }) => State === 'running');
   const containers: Freezable[] = [];

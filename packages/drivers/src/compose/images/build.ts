@@ -5,6 +5,7 @@ import { type ProjectStep, projectOf } from '@idunn/release';
 import { asClone, type ContextUse } from '../../build/dockerfile/clone.ts';
 import { placePrivate } from '../../system/files.ts';
 import { escaped, unescaped } from '../model.ts';
+import { awaitedContainers, oldImage } from '../move/survey.ts';
 import type { LoadedProject } from '../ports.ts';
 import {
   buildsAtOnce,
@@ -51,14 +52,17 @@ async function pullOthers(
 ): Promise<Outcome<'done'>> {
   const pinned = new Map(Object.entries(projectOf(work.project.launch)?.pinnedImages ?? {}));
   const obtained = new Map<string, ImageEntry>();
+  const takeOver = projectOf(work.project.launch)?.takeOver;
+  const awaited = work.clearsCache ? [] : await awaitedContainers(work.context, { target: work.target, takeOver });
   for (const [service, definition] of Object.entries(work.loaded.model.services)) {
     const [name, platform, policy] = ['image', 'platform', 'pull_policy'].map((key) => textAt(definition, key));
     if (name === undefined || builds.some(({ services }) => services.includes(service))) continue;
-    const key = JSON.stringify([name, platform, policy]);
+    const old = await oldImage(work.context, awaited, { service, name });
+    const key = JSON.stringify([name, platform, policy, old?.Id]);
     let entry = obtained.get(key);
     if (entry === undefined) {
       const source = (policy === 'always' ? undefined : pinned.get(name)) ?? name;
-      const image = await obtainImage(work, { name: source, platform, policy }, work.clearsCache);
+      const image = old ? ok(old) : await obtainImage(work, { name: source, platform, policy }, work.clearsCache);
       if (!image.ok) return image;
       const held = await hold(work, image.value);
       if (!held.ok) return held;

@@ -36,6 +36,8 @@ export interface Inspection {
   readonly text: string;
   /** Git tracks the project's `.env`. */
   readonly hasDotEnv: boolean;
+  /** What the project and its services are called. Compose tells that even while a variable has a stand-in. */
+  readonly names?: { readonly project: string; readonly services: readonly string[] };
 }
 
 export async function inspectProject(
@@ -104,7 +106,8 @@ export async function inspectProject(
       if (!variables.ok) return variables;
       const ofFiles = fileVariablesOf(read.value).filter((name) => !Object.hasOwn(variables.value, name));
       const unset = [...unsetIn(stderr), ...inheritedIn(read.value), ...ofFiles];
-      return ok(found(required.size === 0 ? read.value : null, unset));
+      const names = { project: read.value.name ?? target, services: Object.keys(read.value.services) };
+      return ok({ ...found(required.size === 0 ? read.value : null, unset), names });
     }
     if (required.size > 0) return ok(found(null, unsetIn(stderr)));
     // An empty variable can break the file too, as in `${DATA}:/data`.

@@ -16,12 +16,13 @@ import { developmentWarnings } from './warnings.ts';
 
 type Survey = Omit<ProjectSurvey, 'schema' | 'commit'>;
 
-/** What Compose reads in a tree, and what the binding still lacks for it. */
+/** What Compose reads in a tree, and what the binding still lacks for it. `more` adds what the engine shows. */
 export async function surveyProject(
   context: ReadingContext,
   order: ProjectOrder,
   tree: string,
   signal: AbortSignal,
+  more?: (survey: Survey, inspection: Inspection) => Promise<Partial<Survey>>,
 ): Promise<Outcome<Survey>> {
   const inspected = await inspectProject(context, order, tree, signal);
   if (!inspected.ok) return inspected;
@@ -30,7 +31,9 @@ export async function surveyProject(
   const listed = hasProfiles ? await runConfig(context, reading, ['--profiles'], signal) : null;
   const profiles = listed?.ok === true && listed.value.code === 0 ? (listed.value.stdout.match(/\S+/g) ?? []) : [];
   const survey = surveyOf(order, inspected.value, profiles, (path) => trackedAt(tree, path));
-  return survey.ok ? ok({ ...survey.value, unusedVariables: unusedVariables(inspected.value) }) : survey;
+  if (!survey.ok) return survey;
+  const ofEngine = await more?.(survey.value, inspected.value);
+  return ok({ ...survey.value, ...ofEngine, unusedVariables: unusedVariables(inspected.value) });
 }
 
 /** Files that the compose files include, and a committed `.env`, are not searched, and may use any variable. */

@@ -2,10 +2,11 @@
 import { chmod, open, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
 import { PROJECT_ARTIFACTS } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
-import type { ProjectPlacement } from '../names.ts';
+import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile } from './storage.ts';
@@ -61,6 +62,8 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   const mounts = mountsInData(project, Object.keys(project.model.services));
   const paths = [...new Set(mounts.map(({ path }) => path))];
   await makeDirectory(placement.data);
+  // A restore brings this folder along, and it would be outdated in the next snapshot.
+  await removeTree(join(placement.data, PLAIN_PATH));
   const known = await checkVolumes(placement, mounts);
   if (!known.ok) return known;
   const roots = paths.flatMap((path) => below('files', path) ?? []);

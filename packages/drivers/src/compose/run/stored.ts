@@ -52,6 +52,8 @@ const ledgerSchema = z.object({
   failing: z.array(z.string()).nullable().default(null),
   /** Whether the website's `/` failed at the last start. `null` before the first. */
   hasFrontPageFailed: z.boolean().nullable().default(null),
+  /** The project of plain Compose from which the data was taken over. */
+  movedFrom: z.string().optional(),
 });
 
 /** What is known about a project's data. It lies in the data, so it is copied and restored with it. */

@@ -19,15 +19,18 @@ import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './select
 import { changedServices } from './services.ts';
 import { websiteOf } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
-import { endedByItself, isKnown, nextStep, refusalOf, type StartFailure, wayToTry } from './verdict.ts';
+import { endedByItself, isKnown, nextStep, nextStepOfMove, refusalOf, type StartFailure, wayToTry } from './verdict.ts';
 import { isEmptyData, isLargerThan } from './written.ts';
 
 /** A project that did not get healthy on its last copy, in either version, gets only this long. */
 const HOPELESS_MS = 15_000;
 
+/** `movesFrom` is the project of plain Compose that serves in the place of a live version. */
+type ProjectChange = StateChange & { readonly movesFrom?: string };
+
 interface Trial {
   readonly copy: IsolatedCopy;
-  readonly change: StateChange;
+  readonly change: ProjectChange;
   readonly state: StateContract;
   readonly rehearsal: RehearsalContract;
   readonly project: RunnableProject;
@@ -39,14 +42,14 @@ interface Trial {
 
 export async function rehearseProject(
   context: ComposeContext,
-  change: StateChange,
+  change: ProjectChange,
   signal: AbortSignal,
   progress: ReleaseProgress = () => {},
 ): Promise<Outcome<MigrationRehearsal>> {
   const { plan, release, incumbent } = change;
   const { target, launch, state, rehearsal } = plan;
   if (state === null || rehearsal === null) throw new TypeError('a project always has a state and a rehearsal');
-  if (incumbent === undefined && (await isEmptyData(dataDirectory(state)))) {
+  if ((incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)))) {
     progress({ step: 'trial', text: 'not tried' });
     return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], 'there is no data to protect yet'));
   }
@@ -107,7 +110,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     );
   }
   const stillUnfit = memo.unfit.filter((name) => !shape.changed.includes(name));
-  const memory = await memoryOfServices(context, plan.target);
+  const memory = await memoryOfServices(context, plan.target, change.movesFrom);
   const fits = fitting(shape, withoutUnfit(shape, stillUnfit), memory, freeMemoryBytes());
   if (typeof fits === 'string') return giveUp(trial, { kind: 'room', service: null, because: fits, lastLines: [] });
   const hostPaths = [...hostPathsOf(project.model, placement).keys()];
@@ -152,7 +155,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     const live = old && (await attempt(copy, { ...again, ...old }, signal, async () => null));
     if (live?.ok === false) return live;
     const ofLive = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
-    const next = nextStep({ failure, live: ofLive, shape, leftOut, hasStandIns: hostPaths.length > 0 });
+    const round = { failure, live: ofLive, shape, leftOut, hasStandIns: hostPaths.length > 0 } as const;
+    const next = change.movesFrom ? nextStepOfMove(round, projectOf(plan.launch)?.grants ?? []) : nextStep(round);
     if (next === 'refuse') return refused(refusalOf(plan.target, failure, hasNetwork));
     if (next === 'untried') return giveUp(trial, failure);
     leftOut = next;

@@ -41,9 +41,13 @@ async function usageOf(context: ComposeContext, project: string): Promise<readon
 }
 
 /** The bytes that each live service uses now, as far as they are known. */
-export async function memoryOfServices(context: ComposeContext, target: string): Promise<ReadonlyMap<string, number>> {
+export async function memoryOfServices(
+  context: ComposeContext,
+  target: string,
+  project: string = projectName(context, target),
+): Promise<ReadonlyMap<string, number>> {
   const bytes = new Map<string, number>();
-  for (const { service, memoryBytes } of await usageOf(context, projectName(context, target))) {
+  for (const { service, memoryBytes } of await usageOf(context, project)) {
     if (memoryBytes !== null) bytes.set(service, (bytes.get(service) ?? 0) + memoryBytes);
   }
   return bytes;

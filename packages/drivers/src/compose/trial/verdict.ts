@@ -45,6 +45,17 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
   return isOwnExit && (kind === 'late' || (kind === 'ended' && service !== failure.service)) ? 'refuse' : 'untried';
 }
 
+/** The grants that a copy does not miss. */
+const IDLE_GRANT = /^(?:root$|port:|build:|logging:|host-path:\/etc\/(?:localtime|timezone)\b)/;
+
+/** A project that is to be taken over is known to work. So only something that a copy lacks excuses a failure. */
+export function nextStepOfMove(round: FailedRound, grants: readonly string[]): ReturnType<typeof nextStep> {
+  const lacksMachine = !grants.every((grant) => IDLE_GRANT.test(grant));
+  const next = nextStep({ ...round, hasStandIns: lacksMachine });
+  const isExcused = lacksMachine || round.failure.kind === 'room' || lacksNetwork(round.failure);
+  return next === 'untried' && !isExcused ? 'refuse' : next;
+}
+
 /** Whether a container exited, and not for lack of the network. */
 export const endedByItself = (failure: StartFailure): boolean => failure.kind === 'ended' && !lacksNetwork(failure);
 

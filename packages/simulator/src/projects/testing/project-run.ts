@@ -7,15 +7,19 @@ import type { Broken } from '../../simulation.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
 import { SimulatedContainers } from './containers.ts';
 import { type ProjectWorld, withContainers } from './host.ts';
+import { SimulatedOldProject } from './old-project.ts';
 
 export type ProjectRun = ReturnType<typeof projectRun>;
 
 /** A project that has not been deployed yet, with the hands of its operator. */
 export function projectRun(project: SimulatedProject, scenario: Partial<Scenario> = {}, broken: Broken = {}) {
   let made: ProjectWorld | undefined;
+  let old: SimulatedOldProject | undefined;
   const hosts: Broken['hosts'] = (ports, world, life) => {
     made ??= { world, project, containers: new SimulatedContainers(world) };
-    const local = withContainers(made, life, ports);
+    old ??= project.takeOver && new SimulatedOldProject(made);
+    const own = withContainers(made, life, ports);
+    const local = old?.around(life, own) ?? own;
     return { ...local, on: () => local, machineOf: () => 'local' };
   };
   // An even seed: no launch goes down with the daemon that has just made it.
@@ -30,7 +34,11 @@ export function projectRun(project: SimulatedProject, scenario: Partial<Scenario
     /** The ref of each website that runs, and the other containers. */
     running(): string {
       const websites = [...world.processes.values()].filter(({ alive, gate }) => alive && gate === 'passed');
-      return [...websites.map(({ ref }) => ref), ...containers.running.toSorted()].join(' ');
+      return [
+        ...websites.map(({ ref }) => ref),
+        ...containers.running.toSorted(),
+        ...(old?.isRunning ? ['old'] : []),
+      ].join(' ');
     },
     violations: (): readonly string[] => [
       ...containers.violations,

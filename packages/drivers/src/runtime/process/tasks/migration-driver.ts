@@ -8,7 +8,7 @@ import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 /** Creates the migration port, with this runtime to run its programs. */
 export function createMigrationDriver(
   options: ProgramDeps & Omit<MigrationDriverOptions, 'programs' | 'clock'>,
-): Required<MigrationPort> &
+): Required<Omit<MigrationPort, 'moveIn'>> &
   Pick<Migrations, 'runningBy'> & { readonly trials: BackupTrialRunner; readonly scrubBackup: ScrubBackup } {
   const programs = new MigrationPrograms({ ...options, directory: join(options.directory, 'runs') });
   const deps = { ...options, programs, clock: options.options.clock };

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { answered } from '@idunn/client';
+import type { Dialogue } from './questions.ts';
+import { chooseOldProject, oldAddress, oldPortGrants } from './take-over.ts';
+
+const pressesEnter: Dialogue = {
+  isScript: false,
+  say: () => {},
+  confirm: async (_, byDefault) => answered(byDefault),
+  choose: () => assert.fail(),
+  ask: () => assert.fail(),
+  commandWith: (...words) => words.join(' '),
+};
+const found = (match: 'name' | 'services') => [{ name: 'old', directory: null, isRunning: true, match }];
+const port = (host: string, published: number) => ({ service: 'web', port: 80, protocol: 'tcp', host, published });
+
+test('Enter takes over only a project of the same name, and --yes decides nothing', async () => {
+  assert.deepEqual(await chooseOldProject(pressesEnter, found('name'), {}), answered('old'));
+  assert.deepEqual(await chooseOldProject(pressesEnter, found('services'), {}), answered(null));
+  assert.equal((await chooseOldProject({ ...pressesEnter, isScript: true }, found('name'), {})).ok, false);
+});
+
+test('a take-over keeps the old addresses, and opens no other', () => {
+  const old = { files: {}, ports: [port('0.0.0.0', 81), port('0.0.0.0', 82), port('127.0.0.1', 83)] };
+  const website = { name: 'web:80', choice: undefined };
+  assert.deepEqual(oldAddress(old, website, {}), { host: '0.0.0.0', port: 81, mayMove: false });
+  assert.equal(oldAddress(old, website, { port: 90 }), undefined);
+  const wanted = ['root', ...['81-82', '81-83', '83', '81/udp'].map((ports) => `port:0.0.0.0:${ports}`)];
+  const needed = wanted.map((grant) => ({ grant, because: '' }));
+  assert.deepEqual(oldPortGrants(old, needed), ['port:0.0.0.0:81-82']);
+});

@@ -1,0 +1,120 @@
+// The first `up` of a project that plain Compose already runs on the server.
+import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
+import { besideProject, type FoundProjectFiles, type ProjectVariables } from '@idunn/init';
+import type { ProjectOptions } from './options.ts';
+import type { Dialogue } from './questions.ts';
+import { type Interview, readIn, type SurveyAnswer, variablesIn } from './values.ts';
+import type { Website } from './website.ts';
+
+type OldProject = SurveyAnswer['oldProject'];
+type Found = NonNullable<SurveyAnswer['plainProjects']>[number];
+
+const describe = ({ name, directory, isRunning }: Found): string =>
+  `${name} (${isRunning ? 'running' : 'stopped'}${directory === null ? '' : `, in ${directory}`})`;
+
+/** Answers the project to take over. A script must say it: neither a stop nor an empty twin is a safe default. */
+export async function chooseOldProject(
+  dialogue: Dialogue,
+  found: readonly Found[],
+  { takeOver }: Pick<ProjectOptions, 'takeOver'>,
+): Promise<Answer<string | null>> {
+  const [first] = found;
+  if (takeOver !== undefined) return answered(takeOver);
+  if (first === undefined) return answered(null);
+  if (dialogue.isScript) {
+    const reason = `Docker Compose seems to have this project on the server already: ${found.map(describe).join(', ')}`;
+    const remedy =
+      `To stop it and go on with its data, run: ${dialogue.commandWith('--take-over', first.name)} ; ` +
+      'to start empty beside it, add --take-over none';
+    return declined('init-exists', reason, remedy);
+  }
+  for (const one of found) {
+    dialogue.say(
+      `Docker Compose has a project with the same ${one.match} on the server: ${describe(one)}.`,
+      'Idunn can copy its data, try the copy, and then stop it. Its volumes stay as they are.',
+    );
+    // Many projects have services called web and db.
+    const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', one.match === 'name');
+    if (!agreed.ok || agreed.value) return agreed.ok ? answered(one.name) : agreed;
+  }
+  return answered(null);
+}
+
+/** Offers the take-over before `withValues` stores any variable, because the old project's `.env` comes first. */
+export async function surveyWithTakeOver(
+  interview: Interview,
+  { project, commit }: { readonly project: FoundProjectFiles; readonly commit: string },
+  options: ProjectOptions,
+  withValues: (oldDotEnv: ProjectVariables | null) => Promise<Answer<SurveyAnswer>>,
+): Promise<Answer<SurveyAnswer>> {
+  if (options.takeOver === 'none') return withValues(null);
+  const early = await interview.context.client.surveyProject(interview.target, { ref: commit });
+  // Compose cannot read some files without their variables.
+  const survey = early.ok ? early : await withValues(null);
+  if (!survey.ok) return survey;
+  const old = await offerTakeOver(interview, survey.value, options);
+  if (!old.ok) return old;
+  if (!early.ok && old.value === undefined) return survey;
+  const dotEnv = await oldDotEnv(interview, old.value, besideProject(project, '.env'));
+  return dotEnv.ok ? withValues(dotEnv.value) : dotEnv;
+}
+
+/** Writes the operator's choice into the draft, and answers what the server has of that project. */
+async function offerTakeOver(
+  { context: { client }, target, dialogue }: Interview,
+  { plainProjects = [], commit }: SurveyAnswer,
+  options: ProjectOptions,
+): Promise<Answer<OldProject>> {
+  const chosen = await chooseOldProject(dialogue, plainProjects, options);
+  if (!chosen.ok || chosen.value === null) return chosen.ok ? answered(undefined) : chosen;
+  const changed = await client.changeProject(target, { takeOver: chosen.value });
+  const survey = changed.ok ? await client.surveyProject(target, { ref: commit }) : changed;
+  if (!survey.ok) return survey;
+  if (survey.value.oldProject !== undefined) return answered(survey.value.oldProject);
+  const remedy =
+    'Check the name with docker compose ls --all on the server. After docker compose down, run docker compose ' +
+    'create in its directory, so that Idunn sees what it mounts.';
+  return declined('init-unrecognised', `Docker has no container of a project ${chosen.value}`, remedy);
+}
+
+/** The old `.env` fits the data, so it takes the place of the clone's. Of a committed one, only its changes count. */
+async function oldDotEnv(
+  { clone, dialogue }: Interview,
+  old: OldProject,
+  path: string,
+): Promise<Answer<ProjectVariables | null>> {
+  const content = old?.files[path];
+  if (content === undefined) return answered(null);
+  dialogue.say(`Taking ${path} from the old project on the server.`);
+  const variables = variablesIn(path, Buffer.from(content, 'base64'));
+  const bytes = (await clone?.committed())?.includes(path) ? await readIn(clone, path) : null;
+  const committed = bytes && variablesIn(path, bytes);
+  if (!variables.ok || !committed?.ok) return variables;
+  return answered(new Map([...variables.value].filter(([name, value]) => committed.value.get(name) !== value)));
+}
+
+/** Visitors keep their address, unless the options name another. */
+export function oldAddress(
+  old: OldProject,
+  website: Website,
+  { port, domain }: ProjectOptions,
+): ChangeProjectRequest['route'] {
+  const tcp = old?.ports.filter(({ protocol }) => protocol === 'tcp') ?? [];
+  const found =
+    tcp.find((one) => [one.service, `${one.service}:${one.port}`].includes(website.name)) ??
+    tcp.find((one) => one.published === website.choice?.published?.port);
+  if (found === undefined || domain !== undefined || (port ?? found.published) !== found.published) return undefined;
+  return { host: found.host, port: found.published, mayMove: false };
+}
+
+/** The grants for ports that are open already. A script that narrowed them would cut their clients off. */
+export function oldPortGrants(old: OldProject, needed: SurveyAnswer['neededGrants']): readonly string[] {
+  const isOpen = (grant: string): boolean => {
+    const [, host, first, last = first, protocol = 'tcp'] =
+      /^port:\[?(.+?)\]?:(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(grant) ?? [];
+    const open = (old?.ports ?? []).filter((one) => one.host === host && one.protocol === protocol);
+    const inRange = open.filter(({ published }) => published >= Number(first) && published <= Number(last));
+    return inRange.length > Number(last) - Number(first);
+  };
+  return needed.map(({ grant }) => grant).filter(isOpen);
+}

@@ -1,0 +1,107 @@
+// Adds to a backup's copy of the data a folder in which plain Compose runs the project.
+import { chmod, rename, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { messageOf } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
+import { makeDirectory } from '../../system/files.ts';
+import type { ComposeContext, ProjectRelease } from '../context.ts';
+import { readImageList } from '../images/list.ts';
+import { livePlacement, PLAIN_PATH, type ProjectPlacement } from '../names.ts';
+import { dotEnvOf } from '../read/config.ts';
+import { editedEnvFile, envFileOf } from '../read/env-file.ts';
+import { loadProject } from '../read/load.ts';
+import { trackedText } from '../read/tree.ts';
+import { MODES } from '../run/pinned.ts';
+import { rewriteModel } from '../run/rewrite.ts';
+import { mapValues } from '../run/services.ts';
+import { syncFiles } from '../run/sync-files.ts';
+import { resolveInTree } from '../run/tracked.ts';
+import { isLargerThan } from '../trial/written.ts';
+import { readLaunch } from '../watch/notes.ts';
+import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE } from './plain-files.ts';
+
+/** Every backup holds the commit again. */
+const SOURCE_LIMIT_BYTES = 256 * 1_024 ** 2;
+
+/** `root` has the layout of a state root. The data matters more, so a failure is only a note of the backup. */
+export async function addPlainProject(
+  context: ComposeContext,
+  { target, root }: { readonly target: string; readonly root: string },
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const [launched, placement] = [readLaunch(context, target), livePlacement(context, target, { root })];
+  const folder = join(placement.data, PLAIN_PATH);
+  if (launched === null) return [];
+  try {
+    await removeTree(folder);
+    await writeFolder(context, launched, placement, signal);
+    return [];
+  } catch (error) {
+    await removeTree(folder);
+    return [`it has no files for plain Compose: ${messageOf(error).replace(/\.$/, '')}`];
+  }
+}
+
+async function writeFolder(
+  context: ComposeContext,
+  { target, release, launch }: ProjectRelease,
+  placement: ProjectPlacement,
+  signal: AbortSignal,
+): Promise<void> {
+  const [tree, contract] = [context.artifactPath(release, PROJECT_ARTIFACTS.tree), projectOf(launch)];
+  const [folder, secrets] = [join(placement.data, PLAIN_PATH), join(placement.privateDirectory, PLAIN_PATH)];
+  const images = await readImageList(context, release);
+  if (images === null || contract === null) throw new Error('its release is gone');
+  const loaded = await loadProject(context, { target, launch, tree }, signal);
+  if (!loaded.ok) throw new Error(loaded.refusal.reason);
+  const { model: written, variables, uploads } = loaded.value;
+  const storage = { placement, images, uploads, resolve: (path: string) => resolveInTree(tree, path) ?? path };
+  const model = rewriteModel(written, context.fleet, storage);
+  const profiles = contract.profiles.length > 0 && { COMPOSE_PROFILES: contract.profiles.join() };
+  const plainValue = (name: string): string => Object(launch.environment[name]).literal ?? '';
+
+  const [provided, dotEnv] = [new Map(uploads), dotEnvOf(contract)];
+  const tracked = trackedText(tree, dotEnv);
+  const isTracked = tracked !== null && tracked !== 'too-large';
+  if (isTracked) provided.set(dotEnv, editedEnvFile(tracked.text, variables));
+  await copySources(tree, folder);
+  await writeFiles(folder, {
+    'compose.yaml': asJson(mainFile(target, contract, provided.has(dotEnv) ? [dotEnv] : [])),
+    [OVERRIDE_FILE]: asJson(overrideFile({ contract, written, model, storage })),
+    '.env.example': envFileOf({ ...profiles, ...mapValues(variables, (_, name) => plainValue(name)) }),
+    'README.md': readme(target, [...uploads.keys()]),
+  });
+  await removeTree(secrets);
+  await writeFiles(secrets, {
+    '.env': envFileOf({ ...profiles, ...variables }),
+    ...Object.fromEntries([...provided].map(([path, bytes]) => [join(SOURCE, path), bytes])),
+  });
+  await symlink(secrets, join(folder, 'secrets'));
+}
+
+/** A release's files are read-only, and a build needs the modes of a clone. */
+async function copySources(tree: string, folder: string): Promise<void> {
+  if (await isLargerThan(tree, SOURCE_LIMIT_BYTES)) {
+    const text = 'The commit is too large for a backup. Clone it into source. backup.json names it as revision.\n';
+    return writeFiles(folder, { [`${SOURCE}.txt`]: text });
+  }
+  const data = join(folder, 'draft');
+  await makeDirectory(data);
+  await syncFiles({ placement: { data, isCopy: true }, tree, roots: [''], id: SOURCE });
+  await rename(join(data, 'files'), join(folder, SOURCE));
+  await removeTree(data);
+}
+
+/** JSON is YAML too. */
+const asJson = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
+
+/** Any user of a container may have to read a file. The directory keeps everybody but root away. */
+async function writeFiles(directory: string, files: Readonly<Record<string, string | Buffer>>): Promise<void> {
+  for (const [path, content] of Object.entries(files)) {
+    const file = join(directory, path);
+    await makeDirectory(dirname(file));
+    await writeFile(file, content);
+    await chmod(file, MODES.file);
+  }
+}

@@ -1,0 +1,62 @@
+// Decides which of the old project's mounts fills which path of the data directory. Pure.
+import { join } from 'node:path';
+import { below } from '../run/storage.ts';
+
+export interface OldMount {
+  readonly service: string;
+  /** Where the container sees it. */
+  readonly target: string;
+  /** The volume's name in the engine; `null` for a bind mount. */
+  readonly volume: string | null;
+  /** Its real path on the machine; `null` for a volume that has none, such as one on NFS. */
+  readonly source: string | null;
+  /** The path of the data directory that has its name, if it is the project's own volume or a relative path. */
+  readonly namesake: string | null;
+}
+
+export interface NewMount {
+  readonly service: string;
+  readonly target: string;
+  /** Relative to the data directory. */
+  readonly path: string;
+}
+
+export interface MountPair {
+  readonly source: string;
+  readonly path: string;
+}
+
+/** A mount is found by its name, as Compose would, or else by its place in the same service. Parents come first. */
+export function pairMounts(old: readonly OldMount[], next: readonly NewMount[]): readonly MountPair[] {
+  const pairs: MountPair[] = [];
+  const sorted = next.toSorted((one, other) => one.path.length - other.path.length);
+  for (const [path, uses] of Map.groupBy(sorted, (mount) => mount.path)) {
+    const isInPlace = (one: OldMount): boolean =>
+      uses.some(({ service, target }) => one.service === service && one.target === target);
+    const source = (old.find(({ namesake }) => namesake === path) ?? old.find(isInPlace))?.source ?? null;
+    const isInParent = pairs.some((parent) => {
+      const inner = below(parent.path, path);
+      return inner !== null && join(parent.source, inner) === source;
+    });
+    if (source !== null && !isInParent) pairs.push({ source, path });
+  }
+  return pairs;
+}
+
+/** What the new project mounts where it lies now. */
+export interface SharedMounts {
+  readonly paths: readonly string[];
+  readonly volumes: readonly string[];
+}
+
+/** The old mounts that are neither copied nor mounted again. */
+export function unpaired<Mount extends OldMount>(
+  old: readonly Mount[],
+  pairs: readonly MountPair[],
+  shared: SharedMounts,
+): readonly Mount[] {
+  const isKept = ({ source, volume }: OldMount): boolean =>
+    (volume !== null && shared.volumes.includes(volume)) ||
+    (source !== null && (shared.paths.includes(source) || pairs.some((pair) => below(pair.source, source) !== null)));
+  return old.filter((mount) => !isKept(mount));
+}

@@ -1,0 +1,85 @@
+// The compose files with which a backup runs without Idunn. They name variables, and hold no value. Pure.
+import { dirname, join, relative } from 'node:path';
+import type { ProjectContract } from '@idunn/release';
+import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
+import { PLAIN_PATH } from '../names.ts';
+import { mapValues } from '../run/services.ts';
+import { below, deviceOf, type Storage, uploadFile } from '../run/storage.ts';
+
+export const SOURCE = 'source';
+export const OVERRIDE_FILE = 'data.yaml';
+
+export interface PlacedProject {
+  readonly contract: ProjectContract;
+  readonly written: ComposeModel;
+  /** As Idunn runs it at `storage.placement`. */
+  readonly model: ComposeModel;
+  readonly storage: Storage;
+}
+
+/** Compose resolves every relative path from here. It is relative to the folder of these files. */
+const baseOf = ({ files }: ProjectContract): string => join(SOURCE, dirname(files[0] ?? ''));
+
+/** Compose refuses to read this file without `.env`, so nothing starts with empty passwords. */
+export const mainFile = (target: string, contract: ProjectContract, envFiles: readonly string[]): object => ({
+  // The old project's stopped containers may still have the service's name.
+  name: `${target}-plain`,
+  include: [
+    {
+      path: [...contract.files.map((file) => join(SOURCE, file)), OVERRIDE_FILE].map(escaped),
+      project_directory: escaped(baseOf(contract)),
+      env_file: [...envFiles.map((file) => escaped(join(SOURCE, file))), '.env'],
+    },
+  ],
+});
+
+/** Leads each mount to the backup's data, and pins each pulled image to the one that wrote it. */
+export function overrideFile(project: PlacedProject): object {
+  const { contract, written, model, storage } = project;
+  const services = mapValues(model.services, (service, name) => {
+    const [own, image] = [written.services[name], storage.images[name]];
+    const volumes = (service.volumes ?? []).flatMap((mount) => mountOf(project, mount));
+    const port = contract.website?.service === name ? (contract.website.port ?? image?.ports[0]) : undefined;
+    const needsPort = port !== undefined && !own?.network_mode && !own?.ports?.some((one) => one.target === port);
+    return {
+      ...(contract.dockerfile !== undefined && loneService(contract.dockerfile)),
+      ...(image?.pulledAs && { image: image.pulledAs }),
+      ...(own?.['hostname'] === undefined && { hostname: service['hostname'] }),
+      ...(needsPort && { ports: [`127.0.0.1::${port}`] }),
+      ...(volumes.length > 0 && { volumes }),
+    };
+  });
+  return { services };
+}
+
+const loneService = (dockerfile: string): ModelService => ({
+  build: { context: '.', dockerfile: escaped(dockerfile) },
+  env_file: ['../.env'],
+  restart: 'unless-stopped',
+});
+
+/** None for a mount that stays as it is written. */
+function mountOf({ contract, model, storage }: PlacedProject, mount: ModelMount): readonly ModelMount[] {
+  const { type, source = '', target, read_only } = mount;
+  const { placement, uploads } = storage;
+  const path = type === 'bind' ? unescaped(source) : deviceOf(model.volumes?.[source] ?? {});
+  const upload = [...uploads].find((file) => uploadFile(placement, ...file) === path)?.[0];
+  const inData = upload === undefined ? path && below(placement.data, path) : join(PLAIN_PATH, SOURCE, upload);
+  if (inData === null) return [];
+  const { subpath = '' } = Object(mount['volume']) as { readonly subpath?: string };
+  const from = relative(join('/', PLAIN_PATH, baseOf(contract)), join('/', inData, unescaped(subpath)));
+  return [{ type: 'bind', source: escaped(`./${from}`), target, read_only }];
+}
+
+export const readme = (target: string, files: readonly string[]): string => `# ${target} without Idunn
+
+Unpack the backup as root, with \`tar -xzpf FILE --numeric-owner\`. Then, in this folder:
+
+    cp -r secrets/. .
+    docker compose up -d
+
+The backup holds no stored secret. \`secrets\` is a link into the memory of the server that took the backup.
+Anywhere else, or after a boot, copy \`.env.example\` to \`.env\`, and fill in the empty values.
+${files.map((file) => `You then also need your own ${join(SOURCE, file)}.\n`).join('')}
+\`${SOURCE}\` holds the commit. \`${OVERRIDE_FILE}\` mounts the folders beside this one, and pins the pulled images.
+`;

@@ -1,0 +1,138 @@
+// Reads the projects that plain Compose runs in the engine.
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+import { LABEL } from '../names.ts';
+import { readJson, type WithEngine } from '../run/engine-api.ts';
+
+export const PLAIN_LABEL = {
+  /** A container inherits the project's name from an image that Compose built, but not this label. */
+  hash: 'com.docker.compose.config-hash',
+  directory: 'com.docker.compose.project.working_dir',
+  envFiles: 'com.docker.compose.project.environment_file',
+  needs: 'com.docker.compose.depends_on',
+  /** `True` after `docker compose run`. */
+  oneOff: 'com.docker.compose.oneoff',
+} as const;
+
+const texts = z.record(z.string(), z.string());
+const ports = z.record(z.string(), z.array(z.object({ HostIp: z.string(), HostPort: z.string() })).nullable());
+const mount = z.object({
+  Type: z.string(),
+  Name: z.string().optional(),
+  Source: z.string(),
+  Destination: z.string(),
+  RW: z.boolean(),
+});
+export const restartPolicy = z.object({ Name: z.string(), MaximumRetryCount: z.int() });
+const listed = z.object({
+  Id: z.string(),
+  Names: z.array(z.string()).nullish(),
+  State: z.string(),
+  Labels: texts.nullish(),
+  Mounts: z.array(mount).nullish(),
+});
+const inspected = z.object({
+  Id: z.string(),
+  Image: z.string(),
+  State: z.object({
+    Status: z.string(),
+    Running: z.boolean(),
+    StartedAt: z.string(),
+    Health: z.object({ Status: z.string() }).nullish(),
+  }),
+  Config: z.object({ Image: z.string(), Labels: texts, Env: z.array(z.string()).nullish() }),
+  HostConfig: z.object({ RestartPolicy: restartPolicy, PortBindings: ports.nullish() }),
+  NetworkSettings: z.object({ Ports: ports.nullish() }),
+  Mounts: z.array(mount).nullish(),
+});
+const volume = z.object({
+  Name: z.string(),
+  Driver: z.string(),
+  Mountpoint: z.string(),
+  Labels: texts.nullish(),
+  Options: texts.nullish(),
+});
+
+/** `environment` holds secrets. */
+export interface PlainContainer {
+  readonly id: string;
+  readonly service: string;
+  readonly image: { readonly id: string; readonly name: string };
+  readonly labels: Readonly<Record<string, string>>;
+  readonly environment: readonly string[];
+  readonly needs: readonly string[];
+  readonly isOneOff: boolean;
+  /** Also while it is paused, or waits for its next restart. */
+  readonly isRunning: boolean;
+  readonly isWorking: boolean;
+  readonly startedAt: string;
+  readonly policy: z.infer<typeof restartPolicy>;
+  readonly ports: readonly { port: number; protocol: string; host: string; published: number }[];
+  readonly mounts: readonly z.infer<typeof mount>[];
+}
+
+export type ListedContainer = z.infer<typeof listed>;
+
+export const allContainers = (context: WithEngine): Promise<Outcome<readonly ListedContainer[]>> =>
+  readJson(context, { method: 'GET', path: '/containers/json', query: { all: 'true' } }, z.array(listed));
+
+export async function allVolumes(context: WithEngine): Promise<Outcome<readonly z.infer<typeof volume>[]>> {
+  const schema = z.object({ Volumes: z.array(volume).nullable() });
+  const read = await readJson(context, { method: 'GET', path: '/volumes' }, schema);
+  return read.ok ? ok(read.value.Volumes ?? []) : read;
+}
+
+/** `undefined` for a container of Idunn's, and for one that Compose has not made. */
+export const plainProjectOf = ({ Labels: labels }: ListedContainer): string | undefined =>
+  labels?.[PLAIN_LABEL.hash] === undefined || LABEL.fleet in labels ? undefined : labels[LABEL.project];
+
+/** The containers of a project, running or not. Refuses if it has none. */
+export async function plainContainers(context: WithEngine, name: string): Promise<Outcome<readonly PlainContainer[]>> {
+  const all = await allContainers(context);
+  if (!all.ok) return all;
+  const containers: PlainContainer[] = [];
+  for (const { Id } of all.value.filter((one) => plainProjectOf(one) === name)) {
+    const read = await readJson(context, { method: 'GET', path: `/containers/${Id}/json` }, inspected);
+    if (!read.ok) return read;
+    containers.push(containerOf(read.value));
+  }
+  if (containers.length > 0) return ok(containers);
+  const reason = `Docker has no container of a project ${name}, so Idunn cannot tell where its data lies.`;
+  const remedy =
+    'Check the name with docker compose ls --all. After docker compose down, run docker compose create in its ' +
+    'directory. To take nothing over, use --take-over none.';
+  return refused(refusal('compose-invalid', reason, { remedy }));
+}
+
+function containerOf(container: z.infer<typeof inspected>): PlainContainer {
+  const { Id, Image, State, Config, HostConfig, NetworkSettings, Mounts } = container;
+  const bindings = Object.entries({ ...HostConfig.PortBindings, ...NetworkSettings.Ports });
+  return {
+    id: Id,
+    service: Config.Labels[LABEL.service] ?? '',
+    image: { id: Image, name: Config.Image },
+    labels: Config.Labels,
+    environment: Config.Env ?? [],
+    needs: Config.Labels[PLAIN_LABEL.needs]?.match(/(?<=^|,)[^:,]+/g) ?? [],
+    isOneOff: Config.Labels[PLAIN_LABEL.oneOff] === 'True',
+    isRunning: State.Running,
+    isWorking: State.Status === 'running' && State.Health?.Status !== 'unhealthy',
+    startedAt: State.StartedAt,
+    policy: HostConfig.RestartPolicy,
+    ports: bindings.flatMap(([inside, outside]) => {
+      const [port, protocol = 'tcp'] = inside.split('/');
+      return (outside ?? [])
+        .map((one) => ({
+          port: Number(port),
+          protocol,
+          host: one.HostIp || '0.0.0.0',
+          published: Number(one.HostPort),
+        }))
+        .filter(({ published }) => published > 0);
+    }),
+    mounts: Mounts ?? [],
+  };
+}
+
+export const directoryOf = (containers: readonly PlainContainer[]): string | null =>
+  containers[0]?.labels[PLAIN_LABEL.directory] ?? null;

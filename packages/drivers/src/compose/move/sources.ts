@@ -1,0 +1,107 @@
+// Finds the old project's data on the machine, and what of it the new project would leave behind.
+import { realpath, stat } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
+import { isErrno, type Outcome, ok } from '@idunn/kernel';
+import { projectOf } from '@idunn/release';
+import { namesIn } from '../../system/files.ts';
+import { escaped } from '../model.ts';
+import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
+import type { WithEngine } from '../run/engine-api.ts';
+import { mountsInData } from '../run/mounts.ts';
+import { mapValues } from '../run/services.ts';
+import { deviceOf, pathsOf } from '../run/storage.ts';
+import { type MountPair, type OldMount, pairMounts, type SharedMounts, unpaired } from './pairing.ts';
+import { allVolumes, directoryOf, type PlainContainer, plainContainers } from './plain-project.ts';
+
+export interface OldProject {
+  readonly name: string;
+  readonly containers: readonly PlainContainer[];
+  readonly pairs: readonly MountPair[];
+  /** The volumes and paths with data that the new project does not mount. */
+  readonly leftBehind: readonly string[];
+}
+
+type FoundMount = OldMount & { readonly isWritable: boolean };
+
+export async function readOldProject(
+  context: WithEngine,
+  name: string,
+  project: RunnableProject,
+): Promise<Outcome<OldProject>> {
+  const containers = await plainContainers(context, name);
+  if (!containers.ok) return containers;
+  const old = await oldMounts(context, name, containers.value, project);
+  if (!old.ok) return old;
+  const next = Object.keys(project.model.services).flatMap((service) =>
+    mountsInData(project, [service])
+      .filter(({ kind }) => kind !== 'file')
+      .map(({ path, target }) => ({ service, path, target: resolve('/', target) })),
+  );
+  const uploaded = [...project.uploads.keys()].map((path) => join('files', path));
+  const pairs = pairMounts(old.value, next);
+  const leftBehind = new Set<string>();
+  for (const mount of unpaired(old.value, pairs, await sharedMounts(name, project))) {
+    if (uploaded.includes(mount.namesake ?? '') || !(await holdsData(mount))) continue;
+    const what = mount.volume === null ? (mount.source ?? 'a deleted path') : `the volume ${mount.volume}`;
+    leftBehind.add(`${what} (${mount.target} in ${mount.service})`);
+  }
+  return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind] });
+}
+
+async function oldMounts(
+  context: WithEngine,
+  name: string,
+  containers: readonly PlainContainer[],
+  { launch }: RunnableProject,
+): Promise<Outcome<readonly FoundMount[]>> {
+  const volumes = await allVolumes(context);
+  if (!volumes.ok) return volumes;
+  const [directory, inTree] = [directoryOf(containers), dirname(projectOf(launch)?.files[0] ?? '')];
+  const namesakeOf = (path: string): string | null => {
+    const place = directory === null ? null : placeOfPath(join(TREE_PATH, inTree, relative(directory, path)));
+    return place === null || place.kind === 'host' ? null : place.inData;
+  };
+  const found: FoundMount[] = [];
+  for (const { service, mounts } of containers.filter(({ isOneOff }) => !isOneOff)) {
+    for (const { Type, Name, Source, Destination, RW } of mounts) {
+      const common = { service, target: resolve('/', Destination), isWritable: RW };
+      const volume = volumes.value.find((one) => one.Name === Name);
+      if (Type === 'bind')
+        found.push({ ...common, volume: null, source: await realOrNull(Source), namesake: namesakeOf(Source) });
+      if (volume === undefined || volume.Options?.['type'] === 'tmpfs') continue;
+      const options = mapValues(volume.Options ?? {}, escaped);
+      const isPlain = volume.Driver === 'local' && options['device'] === undefined;
+      // The engine mounts a volume with options only while a container uses it.
+      const path = isPlain ? volume.Mountpoint : deviceOf({ driver: volume.Driver, driver_opts: options });
+      const key = volume.Labels?.[LABEL.project] === name ? volume.Labels['com.docker.compose.volume'] : undefined;
+      const namesake = key === undefined ? null : volumePath(key);
+      found.push({ ...common, volume: volume.Name, source: path && (await realOrNull(path)), namesake });
+    }
+  }
+  return ok(found);
+}
+
+async function sharedMounts(name: string, { model, written }: RunnableProject): Promise<SharedMounts> {
+  const mounted = Object.values(model.services).flatMap((service) => pathsOf(model, service));
+  const paths = await Promise.all(mounted.map(({ path }) => realOrNull(path)));
+  const volumes = Object.entries(written.volumes ?? {}).flatMap(([key, volume]) => {
+    const isRemote = volume.driver_opts?.['device'] !== undefined && deviceOf(volume) === null;
+    return [...(volume.external || isRemote ? [volume.name ?? key] : []), ...(isRemote ? [`${name}_${key}`] : [])];
+  });
+  return { paths: paths.filter((path) => path !== null), volumes };
+}
+
+const realOrNull = (path: string): Promise<string | null> =>
+  realpath(path).catch((error: unknown) => {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return null;
+    throw error;
+  });
+
+/** What Idunn cannot look into counts as data (I10). */
+async function holdsData({ source, volume, isWritable }: FoundMount): Promise<boolean> {
+  if (volume === null && !isWritable) return false;
+  if (source === null) return true;
+  const status = await stat(source);
+  return status.isDirectory() ? (await namesIn(source)).length > 0 : status.isFile() && status.size > 0;
+}

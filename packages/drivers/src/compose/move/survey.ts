@@ -1,0 +1,137 @@
+// What the first `up`, the planner and the build need to know of a project that plain Compose runs.
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, relative, resolve } from 'node:path';
+import { readPlainFile } from '@idunn/kernel';
+import type { ProjectOrder, ProjectOutline, ProjectSurvey } from '@idunn/release';
+import { namesIn } from '../../system/files.ts';
+import type { ComposeContext } from '../context.ts';
+import { type EngineImage, inspectImage } from '../images/engine.ts';
+import { LABEL, projectDirectory } from '../names.ts';
+import { dotEnvOf } from '../read/config.ts';
+import type { Inspection } from '../read/inspect.ts';
+import { readMoveNote } from './note.ts';
+import {
+  allContainers,
+  allVolumes,
+  directoryOf,
+  PLAIN_LABEL,
+  type PlainContainer,
+  plainContainers,
+  plainProjectOf,
+} from './plain-project.ts';
+
+const OLD_FILE_LIMIT_BYTES = 128 * 1_024;
+
+type Order = Pick<ProjectOrder, 'target' | 'takeOver'>;
+type Found = NonNullable<ProjectSurvey['plainProjects']>[number];
+
+interface ProjectNames {
+  /** What the project may be called. */
+  readonly names: readonly string[];
+  readonly services: readonly string[];
+}
+
+export async function surveyEngine(
+  context: ComposeContext,
+  order: Order,
+  survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
+  { names }: Inspection,
+): Promise<Pick<ProjectSurvey, 'plainProjects' | 'oldProject'>> {
+  const own = { names: [order.target, names?.project ?? order.target], services: names?.services ?? [] };
+  return { plainProjects: await findPlainProjects(context, own), ...(await surveyOldProject(context, order, survey)) };
+}
+
+/** Coolify and Dokploy give a project a random name, so the same services count too. Pure. */
+function matchOf(old: ProjectNames, next: ProjectNames): Found['match'] | null {
+  const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
+  if (old.names.some((name) => next.names.map(plain).includes(plain(name)))) return 'name';
+  const hasAll = next.services.length > 0 && next.services.every((name) => old.services.includes(name));
+  return hasAll ? 'services' : null;
+}
+
+/** The projects that may be this one, the likeliest first. One that has moved in already is left out. */
+async function findPlainProjects(context: ComposeContext, next: ProjectNames): Promise<Found[]> {
+  const [containers, volumes] = await Promise.all([allContainers(context), allVolumes(context)]);
+  if (!containers.ok || !volumes.ok) return [];
+  const targets = await namesIn(dirname(projectDirectory(context, 'any')));
+  const notes = await Promise.all(targets.map((target) => readMoveNote(context, target).catch(() => null)));
+  const projects = Map.groupBy(containers.value, plainProjectOf);
+  // `docker compose down` leaves only the volumes.
+  for (const { Labels: labels } of volumes.value) {
+    if (labels && !(LABEL.fleet in labels) && !projects.has(labels[LABEL.project]))
+      projects.set(labels[LABEL.project], []);
+  }
+  const found = [...projects].flatMap(([name, own]) => {
+    if (name === undefined || notes.some((note) => note?.movedFrom === name)) return [];
+    const directory = own[0]?.Labels?.[PLAIN_LABEL.directory] ?? null;
+    const services = own.flatMap(({ Labels }) => Labels?.[LABEL.service] ?? []);
+    const match = matchOf({ names: [name, basename(directory ?? name)], services }, next);
+    return match === null ? [] : { name, directory, match, isRunning: own.some(({ State }) => State === 'running') };
+  });
+  const rank = ({ match, isRunning }: Found): number => 2 * Number(match !== 'name') + Number(!isRunning);
+  return found.toSorted((one, other) => rank(one) - rank(other));
+}
+
+/** The containers that are still to be taken over. If they cannot be read, the rehearsal says why. */
+export async function awaitedContainers(
+  context: ComposeContext,
+  { target, takeOver }: { readonly target: string; readonly takeOver?: string | undefined },
+): Promise<readonly PlainContainer[]> {
+  if (takeOver === undefined || (await readMoveNote(context, target)).movedFrom !== undefined) return [];
+  const found = await plainContainers(context, takeOver);
+  return found.ok ? found.value : [];
+}
+
+/** The plan names the old project even after the move, so that the next `up` finds the same plan. */
+export async function withTakeOver(
+  context: ComposeContext,
+  order: Order,
+  outline: ProjectOutline,
+): Promise<ProjectOutline> {
+  const { takeOver } = order;
+  if (takeOver === undefined) return outline;
+  const freedPorts = (await awaitedContainers(context, order))
+    .flatMap(({ ports, isRunning }) => (isRunning ? ports : []))
+    .flatMap(({ protocol, published }) => (protocol === 'tcp' ? published : []));
+  const changes = [...outline.contract.changes, `The first deployment stops ${takeOver}, and takes over its data.`];
+  return { ...outline, freedPorts, contract: { ...outline.contract, changes, takeOver } };
+}
+
+/** The image that a service of the old project runs under this name. The name may have moved to a newer one since. */
+export async function oldImage(
+  context: ComposeContext,
+  containers: readonly PlainContainer[],
+  { service, name }: { readonly service: string; readonly name: string },
+): Promise<EngineImage | null> {
+  const old = containers.find((one) => one.service === service && one.image.name === name && !one.isOneOff);
+  const found = old && (await inspectImage(context.engine, old.image.id));
+  return found?.ok === true ? found.value : null;
+}
+
+/** The old project's ports, and its copies of the files that Git does not track. */
+async function surveyOldProject(
+  context: ComposeContext,
+  order: Order,
+  survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
+): Promise<Pick<ProjectSurvey, 'oldProject'>> {
+  const containers = await awaitedContainers(context, order);
+  if (containers.length === 0) return {};
+  const [directory, dotEnv] = [directoryOf(containers), dotEnvOf(survey)];
+  const files: Record<string, string> = {};
+  for (const path of new Set([dotEnv, ...survey.missingFiles.map((one) => one.path)])) {
+    if (directory === null || path.startsWith('../')) continue;
+    const given = path === dotEnv ? containers[0]?.labels[PLAIN_LABEL.envFiles]?.match(/[^,]+/g) : null;
+    const places = (given ?? [relative(dirname(dotEnv), path)]).map((one) => resolve(directory, one));
+    const [first, ...more] = (await Promise.all(places.map(readOldFile))).filter((bytes) => bytes !== null);
+    if (first === undefined) continue;
+    files[path] = Buffer.concat([first, ...more.flatMap((bytes) => [Buffer.from('\n'), bytes])]).toString('base64');
+  }
+  const ports = containers.flatMap(({ service, ports: own }) => own.map((port) => ({ service, ...port })));
+  return { oldProject: { ports, files } };
+}
+
+/** Compose follows links too. */
+const readOldFile = (file: string): Promise<Buffer | null> =>
+  realpath(file)
+    .then((real) => readPlainFile(real, { limitBytes: OLD_FILE_LIMIT_BYTES }))
+    .catch(() => null);

@@ -1,0 +1,49 @@
+// The old project's mounted folders hold tracked files too. This decides which of them give way to the release's.
+import { createHash } from 'node:crypto';
+import { lstat, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileChunks } from '@idunn/kernel/helper';
+import { walk } from '../run/pinned.ts';
+import { writeStored } from '../run/stored.ts';
+import { fileDigest, type TrackedEntry, trackedAt } from '../run/tracked.ts';
+
+export interface CopiedFiles {
+  /** The data directory, with the copies in `files/`. */
+  readonly data: string;
+  readonly tree: string;
+  /** The mounted paths of the tree. */
+  readonly roots: readonly string[];
+  /** Where the old project has its repository. */
+  readonly checkout: string | null;
+}
+
+/**
+ * A file that is as the server's Git checked it out follows the release. Any other may hold data, so it stays, as if a
+ * container had written it. Returns those that stay although they differ from the release.
+ */
+export async function adoptTrackedFiles({ data, tree, roots, checkout }: CopiedFiles): Promise<readonly string[]> {
+  const index = checkout === null ? null : await readIndex(join(checkout, '.git/index'));
+  const tracked = new Map((await Promise.all(roots.map((root) => trackedAt(tree, root)))).flatMap((one) => [...one]));
+  const [paths, kept]: [[string, [TrackedEntry]][], string[]] = [[], []];
+  for (const [path, wanted] of tracked) {
+    await using there = await walk(data, join('files', path));
+    if (!/^(?:file|executable):/.test(wanted) || !there.isWhole || there.found?.status.isFile() !== true) continue;
+    const digest = await fileDigest(there.found.path);
+    if (wanted.endsWith(digest)) continue;
+    const isCheckedOut = index?.includes(await blobId(there.found.path, there.found.status.size)) === true;
+    paths.push([path, [isCheckedOut ? `file:${digest}` : wanted]]);
+    if (!isCheckedOut) kept.push(path);
+  }
+  await writeStored(join(data, 'files.json'), { paths }, { isCopy: false });
+  return kept;
+}
+
+/** Root must not run Git in a user's repository, whose settings name programs. The index has each id as plain bytes. */
+const readIndex = async (file: string): Promise<Buffer | null> =>
+  (await lstat(file).catch(() => null))?.isFile() === true ? readFile(file) : null;
+
+async function blobId(file: string, size: number): Promise<Buffer> {
+  const hash = createHash('sha1').update(`blob ${size}\0`);
+  for await (const chunk of fileChunks(file)) hash.update(chunk);
+  return hash.digest();
+}

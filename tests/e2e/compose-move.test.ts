@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
+import { addProject, atTerminal, composeFleet, type Project } from './lib/compose-project.ts';
+import { GUESTBOOK, GUESTBOOK_COMPOSE, shown, sign, whenShown } from './lib/guestbook.ts';
+import { moveOut, runPlain } from './lib/plain-compose.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+const FIRST_UP = ['up', 'guestbook', '--yes', '--allow-root'];
+const AS_BEFORE = ['sidecar running unless-stopped', 'web running unless-stopped'];
+const STOPPED = ['sidecar exited no', 'web exited no'];
+
+/** The old project has no binding that could tell its address. */
+const atPort = (project: Project): Project => ({ ...project, url: async () => 'http://127.0.0.1:8080' });
+
+async function refusalOf(project: Project, ...words: readonly string[]): Promise<string> {
+  const { code, out, err } = await project.idunn(...words);
+  assert.notEqual(code, 0, err + out);
+  return err + out;
+}
+
+test('C5: a take-over that fails leaves the old project as it was, and a retry has every write', {
+  skip,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const compose = GUESTBOOK_COMPOSE.replace('sleep 1d', 'sleep 1d\n    ports: ["8090:5432"]');
+  const project = atPort(await addProject(fleet, 'guestbook', { ...GUESTBOOK, 'compose.yaml': compose }));
+  await using old = await runPlain(project, 'q4w8');
+  await sign(project, 'first');
+  assert.match(await refusalOf(project, ...FIRST_UP), /--take-over q4w8/);
+
+  await project.commit({ 'compose.yaml': compose.replaceAll('entries:/entries', '/other') });
+  assert.match(await refusalOf(project, ...FIRST_UP, '--take-over', 'q4w8'), /would lack: the volume q4w8_entries/);
+
+  // Only a copy has no default route, so this passes the trial.
+  const failsLive = 'command: sh -c "echo wrong >> /entries/all; ip route | grep default && exit 1; httpd -f -h /www"';
+  await project.commit({ 'compose.yaml': compose.replace('build: ./web', `build: ./web\n    ${failsLive}`) });
+  const failure = await refusalOf(project, 'up', 'guestbook');
+  t.diagnostic(failure);
+  assert.match(failure, /The old project q4w8 is as it was/);
+  assert.deepEqual(await old.states(), AS_BEFORE);
+  await whenShown(project, 'one: first');
+  await sign(project, 'second');
+
+  await project.commit({ 'compose.yaml': compose });
+  await project.must('up', 'guestbook');
+  assert.deepEqual(await old.states(), STOPPED);
+  assert.match(await project.must('plan', 'guestbook'), /port:0\.0\.0\.0:8090/);
+  await sign(project, 'third');
+  await project.must('down', 'guestbook');
+  await project.must(...FIRST_UP, '--take-over', 'q4w8');
+  assert.equal(await shown(project), 'one: first second third', 'a later up copies nothing');
+});
+
+test('C5: after a reboot in the middle of a take-over, only the new project runs', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  // The old sidecar outlasts its stop signal, so the take-over waits with only the website stopped.
+  const stubborn = `sh -c "trap 'echo last >> /entries/all' TERM; while true; do sleep 1; done"`;
+  const compose = GUESTBOOK_COMPOSE.replace('sleep 1d', stubborn).replaceAll('unless-stopped', 'always');
+  const project = atPort(await addProject(fleet, 'guestbook', { ...GUESTBOOK, 'compose.yaml': compose }));
+  await using old = await runPlain(project, 'guestbook');
+  await sign(project, 'first');
+  const volume = await docker('volume', 'inspect', '--format', '{{.Mountpoint}}', 'guestbook_entries');
+  const moving = project.idunn(...FIRST_UP, '--take-over', 'guestbook');
+  await until(
+    () => readFile(`${volume}/all`, 'utf8'),
+    (entries) => entries.includes('last'),
+    { limitMs: 180_000 },
+  );
+  await rebootHost([fleet.runtime]);
+  await moving;
+  await fleet.daemon();
+  await whenShown(project, 'one: first last');
+  assert.deepEqual(await old.states(), STOPPED);
+});
+
+const MOUNTING = `services:
+  web:
+    image: shop:latest
+    init: true
+    command: httpd -f -h /app
+    ports: ["127.0.0.1:8080:80"]
+    env_file: .env
+    secrets: [key]
+    volumes: ["..:/app", "../../counter:/counter", "/cache"]
+secrets: { key: { file: key.txt } }
+`;
+
+test('a stopped project moves in and out with its image, its files and its secrets', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const files = { 'deploy/compose.yaml': MOUNTING, 'index.html': 'one ', 'data.txt': 'seed ' };
+  const project = await addProject(fleet, 'shop', files);
+  await docker('pull', 'busybox');
+  await docker('tag', 'busybox', 'shop:latest');
+  const untracked = { '.env': 'TOKEN=token-of-the-server\n', 'key.txt': 'key-of-the-server', '../../counter': '' };
+  await using old = await runPlain(project, 'shop', untracked, 'deploy');
+  await old.compose('exec', 'web', 'sh', '-c', 'printf "written " | tee /app/data.txt /app/new /counter /cache/file');
+  await old.compose('stop');
+  await docker('commit', '--change', 'ENTRYPOINT ["false"]', 'deploy-web-1', 'shop:latest');
+  await project.commit({ 'index.html': 'two ' });
+
+  const { code, output } = await atTerminal(project, [
+    'up',
+    '--compose',
+    'deploy/compose.yaml',
+    '--take-over',
+    'deploy',
+  ]);
+  assert.equal(code, 0, output);
+  assert.match(output, /The server had changed data\.txt\./);
+  const secrets = 'cat /app/deploy/.env /run/secrets/key; echo " $TOKEN"';
+  const read = ['sh', '-c', `cd /app; cat index.html data.txt new /counter /cache/file; ${secrets}`];
+  const expected = `two ${'written '.repeat(4)}TOKEN=token-of-the-server\nkey-of-the-server token-of-the-server`;
+  assert.equal(await docker('exec', (await project.containers())['web']?.id ?? '', ...read), expected);
+
+  await docker('tag', 'busybox', 'shop:latest');
+  await using out = await moveOut(project);
+  assert.equal(await out.compose('exec', 'web', ...read), expected);
+  assert.equal(gunzipSync(await readFile(out.backup)).includes('of-the-server'), false);
+});
+
+test('a lone Dockerfile moves out', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const Dockerfile = 'FROM busybox\nVOLUME /data\nEXPOSE 80\nCMD ["httpd", "-f", "-h", "/data"]\n';
+  const project = await addProject(fleet, 'lone', { Dockerfile });
+  await project.must('up', 'lone', '--yes', '--allow-root', '--env', 'WORD=a $b');
+  await project.must('exec', 'lone', '--', 'sh', '-c', 'echo kept > /data/index.html');
+  await using out = await moveOut(project);
+  assert.equal(await out.compose('exec', 'app', 'sh', '-c', 'cat /data/index.html; echo $WORD'), 'kept\na $b');
+  assert.match(await out.compose('port', 'app', '80'), /^127\.0\.0\.1:/);
+});
