@@ -90,11 +90,14 @@ export function installMoto() {
   else console.log('pip did not install moto: the tests that need it are skipped');
 }
 
-/** Installs the oldest and the newest supported server. Under root they run as a user who may not read the checkout. */
+/**
+ * Installs the oldest and the newest supported server, and the two of the proof of an upgrade. Under root they run as a
+ * user who may not read the checkout.
+ */
 export function installPostgres() {
   const own = process.getuid?.() === 0 ? '/var/cache/idunn-tests/postgres' : join(ROOT, 'node_modules/.cache/postgres');
-  const places = [process.env.IDUNN_TEST_POSTGRES ?? own, own, '/usr/lib/postgresql'];
-  for (const version of ['14', '18']) {
+  const places = [process.env.IDUNN_TEST_POSTGRES ?? own, own];
+  for (const version of ['14', '15', '17', '18']) {
     if (places.some((place) => existsSync(join(place, version, 'bin/initdb')))) continue;
     createEnvironment(join(own, version), [`postgresql=${version}`], [`PostgreSQL ${version}`]);
   }

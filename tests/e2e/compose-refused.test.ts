@@ -15,15 +15,15 @@ const withService = (service: string, more = ''): string =>
 const withPostgres = (major: number): string =>
   withService(`{ image: "postgres:${major}", environment: { POSTGRES_PASSWORD: secret-of-the-test } }`);
 
-test('a new major version of PostgreSQL is stopped on the copy, with its message', { skip: noPostgres }, async (t) => {
+test('a new major version of PostgreSQL is refused, with the way to upgrade', { skip: noPostgres }, async (t) => {
   const project = await liveGuestbook(t, { 'compose.yaml': withPostgres(14) });
   const before = await project.containers();
   await project.commit({ 'compose.yaml': withPostgres(18) });
   const { code, out, err } = await project.idunn('up', 'guestbook');
   assert.notEqual(code, 0, err + out);
-  assert.match(err + out, /database files are incompatible with server/);
+  assert.match(err + out, /idunn up guestbook --upgrade-database/);
   assert.deepEqual(await project.containers(), before, 'no live container was touched');
-  assert.equal((await inEngine(project.fleet, 'container')).length, 3, 'the copy is gone');
+  assert.equal((await inEngine(project.fleet, 'container')).length, 3, 'no copy is left');
   const query = ['psql', '--username=postgres', '--tuples-only', '--command=SHOW server_version'];
   assert.match(await docker('exec', before['extra']?.id ?? '', ...query), /^14\./);
   assert.equal(await shown(project), 'one: first');

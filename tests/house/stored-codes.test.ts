@@ -11,6 +11,7 @@ const STORED_FROM = /^packages\/(?:authority|drivers|host|machine|release)\//;
 /** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
 const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'compose-container-failed': 'needs compose',
+  'compose-database-older': 'needs compose',
   'compose-drops-data': 'needs compose',
   'compose-invalid': 'needs compose',
   'compose-missing': 'needs compose',

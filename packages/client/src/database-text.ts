@@ -48,6 +48,8 @@ function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: No
   const rows: [string, string][] = [
     ['containers', replaced.length === 0 ? 'none changed' : `changed: ${some(replaced, ', ')}`],
   ];
+  for (const { service, from, to } of findings.containers?.upgrades ?? [])
+    rows.push(['upgrade', `${service}: PostgreSQL ${from} to ${to}, ${duration(findings.migrationMs)} on the copy`]);
   if (untried !== undefined) return rows.concat([['copy', `not tried: ${untried}`]]);
   const without = leftOut.length === 0 ? [] : [`without ${some(leftOut, ', ')}`];
   rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...without, ...notes].join('; ')]);

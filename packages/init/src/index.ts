@@ -32,6 +32,7 @@ export {
 } from './model.ts';
 export { nameOfImage } from './names.ts';
 export { namesServer } from './postgres/database.ts';
+export { partNamed } from './postgres/logins.ts';
 export {
   besideProject,
   type FileChoices,

@@ -242,6 +242,8 @@ export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { writersOfFiles } from './plan/shared-writers.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export { loadUntar } from './prebuilt/files.ts';
+export { clientCommand } from './project/database-clients.ts';
+export { type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { canServeInternal } from './proxies/check.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
 export { toolsDirectory } from './tools/store.ts';

@@ -61,6 +61,8 @@ const choices = {
   newState: z.exactOptional(z.literal(true)),
   /** The migration runs although Idunn could not undo it. */
   withoutUndo: z.exactOptional(z.literal(true)),
+  /** A Compose project's PostgreSQL may be dumped, and loaded into a newer major version. */
+  upgradeDatabase: z.exactOptional(z.literal(true)),
   /** A trial of this commit has confirmed the guesses in its recipe, or none is possible. */
   triedCommit: z.exactOptional(z.string().max(64)),
   ...allowance,

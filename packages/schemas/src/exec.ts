@@ -16,6 +16,8 @@ export const execRequest = z.strictObject({
   psql: z.exactOptional(z.literal(true)),
   /** The same with the client of MySQL or MariaDB. */
   mysql: z.exactOptional(z.literal(true)),
+  /** With either, in a Compose project: runs the server's dump program in place of its client. */
+  dump: z.exactOptional(z.literal(true)),
   withLease: z.boolean(),
   /** `type` is the value of `TERM`. */
   terminal: z.strictObject({ ...windowSize, type: word.max(64) }).nullable(),

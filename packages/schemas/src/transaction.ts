@@ -50,6 +50,8 @@ export const migrationAnswer = z.object({
           hasOldSurvived: z.boolean(),
           /** The project of plain Compose that this deployment takes over. */
           movesFrom: z.exactOptional(z.string()),
+          /** The PostgreSQL servers that the deployment dumps and loads, with their major versions. */
+          upgrades: z.exactOptional(z.array(z.object({ service: z.string(), from: z.number(), to: z.number() }))),
         }),
       ),
     }),

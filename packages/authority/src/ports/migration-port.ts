@@ -39,6 +39,8 @@ export interface StateChange {
   readonly newState?: true;
   /** A later commit has migrated the data, so the incumbent's migrations may refuse it. Set as `newState` is. */
   readonly isIncumbentBehind?: true;
+  /** The operator lets a database's files be converted for a newer version. Set as `newState` is. */
+  readonly upgradeDatabase?: true;
   /** For the start on the migrated copy, unless every release is compared. */
   readonly replay?: ConfinedReplay;
 }
@@ -61,6 +63,8 @@ export interface MigrationGrant extends StateChange, Omit<BackupVersion, 'revisi
   readonly overlap?: true;
   /** The rehearsal changed nothing, so the run needs no backup. */
   readonly withoutBackup?: true;
+  /** The containers whose data the run converts, as the rehearsal did. That needs the `incumbent`. */
+  readonly upgrades?: readonly string[];
   /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
   /** The commit that the data belongs to, for the backup's manifest. Without it, the plan's commit is recorded. */

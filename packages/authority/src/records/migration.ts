@@ -31,6 +31,9 @@ export const beforeBreakSchema = z.strictObject({ backup: pathSchema, revision: 
 export const FINDINGS_LIMIT = 32;
 const findings = z.array(z.string().max(1_000)).max(FINDINGS_LIMIT).readonly();
 
+/** The containers whose data the migration must convert, with the major versions of their database. */
+const upgrades = z.array(z.strictObject({ service: nameSchema, from: z.number(), to: z.number() })).readonly();
+
 /** What a rehearsal found on a copy of a state whose every release is compared. */
 export const databaseFindingsSchema = z.strictObject({
   /** The size of the tables that were copied with their rows, and the time for dump and load. */
@@ -61,6 +64,7 @@ export const databaseFindingsSchema = z.strictObject({
       notes: findings,
       hasOldSurvived: z.boolean(),
       movesFrom: nameSchema.exactOptional(),
+      upgrades: upgrades.exactOptional(),
     })
     .exactOptional(),
 });

@@ -21,6 +21,8 @@ export const upRequestSchema = z.strictObject({
   newState: z.exactOptional(z.literal(true)),
   /** The migration runs although Idunn could not undo it. */
   withoutUndo: z.exactOptional(z.literal(true)),
+  /** A Compose project's PostgreSQL may be dumped, and loaded into a newer major version. */
+  upgradeDatabase: z.exactOptional(z.literal(true)),
   ...allowance,
 });
 export type UpRequest = z.infer<typeof upRequestSchema>;

@@ -17,6 +17,7 @@ import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { createUsers, setUpFleet } from '../setup/target-users.ts';
+import { reportForProject } from './project.ts';
 
 export interface AddOptions extends UpOptions {
   readonly variable?: readonly string[];
@@ -62,6 +63,12 @@ async function add(context: Context, app: string, named: NamedServer, options: A
 
   const prepared = await take('prepare');
   if (!prepared.ok) return prepared;
+  const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
+  const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
+  if (prepared.value.project !== undefined) {
+    reportForProject(context, { target: app, idunn }, prepared.value, prepared.value.project);
+    return answered(EXIT.done);
+  }
   const { server: target, variables, recipe, changed, isNew, startsEmpty, moved } = prepared.value;
   const created = environment.root ? await createUsers(environment, located.directory, target) : answered(null);
   if (!created.ok) return created;
@@ -87,8 +94,6 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (isEdited) await here.writeRecipe(recipe.text);
   const written = [...changed.map(fileOf), ...(isEdited ? [RECIPE] : [])];
 
-  const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
-  const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   const pushes = !environment.caller && /^push = true/m.test((await textAt(fileOf(app))) ?? '') ? ' --from .' : '';
   const { title } = SERVERS[kind];
   const notes = [

@@ -33,6 +33,7 @@ export interface UpOptions extends CommonOptions, FollowOptions, ProjectOptions 
   readonly updateTools?: true;
   readonly newState?: true;
   readonly withoutUndo?: true;
+  readonly upgradeDatabase?: true;
   readonly allowBreaking?: Digest;
   readonly artifact?: readonly ArtifactWord[];
 }
@@ -131,6 +132,7 @@ async function deploy(
     ...(options.cache === false && { noCache: true }),
     ...(options.newState && { newState: true }),
     ...(options.withoutUndo && { withoutUndo: true }),
+    ...(options.upgradeDatabase && { upgradeDatabase: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
   // A batch cannot carry these options, so the providers must be deployed beforehand.
@@ -182,6 +184,10 @@ async function deploy(
   // The caller of --json or --operation-id expects one transaction.
   const mayRepeat = !context.json && options.operationId === undefined;
   if (mayRepeat && LACKS_ANSWERS.has(last?.refusal?.code)) return { exit: (await withAnswers()) ?? exit };
+  if (mayRepeat && last?.refusal?.code === 'compose-database-older') {
+    const agreed = await dialogueOf(environment, options)?.confirm('Upgrade the database now?', false);
+    if (agreed?.ok && agreed.value) return deploy(context, asked, meaning, { ...options, upgradeDatabase: true });
+  }
   if (last !== undefined) await suggestSharing(context, last);
   return { exit, failure: failure ?? last?.refusal?.code };
 }

@@ -12,6 +12,7 @@ export interface ExecOptions extends CommonOptions {
   readonly container?: string;
   /** The command is this client of the database, and `command` has its arguments. */
   readonly shell?: 'psql' | 'mysql';
+  readonly dump?: true;
   readonly reason?: string;
   /** Called if `target` is no service. If it returns one, `target` is the command's first word. */
   readonly inferService?: () => Promise<string | null>;
@@ -35,7 +36,8 @@ export async function execute(
   const { client, json } = opened.value;
   const typed = { container: options.container, command: words };
   const { container, command } = shell ? typed : await withContainer(opened.value, target, typed);
-  const size = json ? null : windowSize();
+  // A terminal would change a dump's line ends, and mix errors into it.
+  const size = json || options.dump ? null : windowSize();
   const terminal = size === null ? null : { ...size, type: environment.variable('TERM') ?? 'dumb' };
   const events = await client.exec({
     target,
@@ -44,6 +46,7 @@ export async function execute(
     terminal,
     ...(container === undefined ? {} : { container }),
     ...(shell && { [shell]: true }),
+    ...(options.dump && { dump: true }),
     ...(reason === undefined ? {} : { reason }),
   });
   if (!events.ok) {

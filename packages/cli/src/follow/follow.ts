@@ -139,6 +139,7 @@ function choiceOf(request: CommandRequest): string {
       noCache === true ? ' --no-cache' : '',
       newState === true ? ' --new-state' : '',
       withoutUndo === true ? ' --without-undo' : '',
+      request.upgradeDatabase === true ? ' --upgrade-database' : '',
       allowed,
     ].join('');
   }

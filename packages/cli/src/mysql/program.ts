@@ -16,7 +16,8 @@ const SHELL_EXAMPLES = `
 Examples:
   idunn mysql shell shop
   idunn mysql shell shop -c 'SELECT * FROM orders' > orders.tsv
-  idunn mysql shell shop --with-lease < mend.sql`;
+  idunn mysql shell shop --with-lease < mend.sql
+  idunn mysql shell shop --dump > shop.sql`;
 
 export function mysqlCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const mysql = idunn.command('mysql').description('prepare a MySQL or MariaDB server, or open a service’s database');
@@ -41,6 +42,8 @@ export function mysqlCommands(idunn: Command, environment: Environment, finish: 
     .argument('[arguments...]', 'after --: further options of the client')
     .option('-c, --command <sql>', 'run this and exit')
     .option('--with-lease', 'let it write; the next deployment or restart ends it')
+    .addOption(new Option('--dump', 'in a Compose project: print a dump of the database').conflicts('command'))
+    .option('--container <name>', 'in a Compose project: the database’s container, if there are several')
     .addOption(reason)
     .addHelpText('after', SHELL_EXAMPLES)
     .action(async (target: string, words: string[], options: { command?: string }, command: Command) => {

@@ -16,7 +16,8 @@ const SHELL_EXAMPLES = `
 Examples:
   idunn postgres shell shop
   idunn postgres shell shop -c 'TABLE orders' -- --csv > orders.csv
-  idunn postgres shell shop --with-lease < mend.sql`;
+  idunn postgres shell shop --with-lease < mend.sql
+  idunn postgres shell shop --dump > shop.sql`;
 
 export function postgresCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const postgres = idunn.command('postgres').description('prepare a PostgreSQL server, or open a service’s database');
@@ -41,6 +42,8 @@ export function postgresCommands(idunn: Command, environment: Environment, finis
     .argument('[arguments...]', 'after --: further options of psql')
     .option('-c, --command <sql>', 'run this and exit; may be repeated', collect)
     .option('--with-lease', 'let it write; the next deployment or restart ends it')
+    .addOption(new Option('--dump', 'in a Compose project: print a dump of the database').conflicts('command'))
+    .option('--container <name>', 'in a Compose project: the database’s container, if there are several')
     .addOption(reason)
     .addHelpText('after', SHELL_EXAMPLES)
     .action(async (target: string, words: string[], options: { command?: string[] }, command: Command) => {

@@ -121,6 +121,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
         'allowBreaking',
         'newState',
         'withoutUndo',
+        'upgradeDatabase',
         'watch',
         'updateTools',
         'image',

@@ -69,6 +69,7 @@ export const projectOptions = (): readonly Option[] => [
     ),
     new Option('--take-over <project>', 'stop this project of plain Compose and go on with its data, or none'),
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
+    new Option('--upgrade-database', 'dump PostgreSQL, and load it into its new major version'),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
   new Option('--yes', 'ask nothing: commit a first recipe and its patch, or take a compose file’s defaults').conflicts([
     'image',

@@ -1,6 +1,7 @@
 import type { Answer } from '@idunn/client';
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
+import { targetHere } from '../program/here.ts';
 import { runOnServer } from '../remote/run-on-server.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 
@@ -20,7 +21,10 @@ export async function onServer(
     case 'add': {
       // With --to, it needs no repository.
       const tree = await (await import('../init/work-tree.ts')).openWorkTree(environment);
-      return runOnServer(environment, destination, tree.ok ? { workTree: tree.value } : {});
+      // A Compose project has no recipe from which the server could read its name.
+      const isNamed = 'to' in command.opts() || (tree.ok && tree.value.recipe !== null);
+      const argv = [...environment.argv, ...(isNamed ? [] : ['--to', await targetHere(environment, command)])];
+      return runOnServer({ ...environment, argv }, destination, tree.ok ? { workTree: tree.value } : {});
     }
     case 'setup':
       return (await import('./setup.ts')).setUpServer(environment, destination, command.optsWithGlobals());

@@ -6,6 +6,7 @@ import { projectOf } from '@idunn/release';
 import { OBSERVER_TARGET } from '../context.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from '../verify/dossier.ts';
+import { databaseCommand } from './project-database.ts';
 import type { ExecRegistry } from './registry.ts';
 
 /** The limit on concurrent commands. Each costs a Node process that supervises it. */
@@ -67,25 +68,26 @@ export function createExecService(deps: ExecDeps): ExecService {
       const remedy = 'Run the command again without a container’s name.';
       return refused(refusal('container-unknown', `${target} is no Compose project.`, { remedy }));
     }
-    if (project !== null && (psql || mysql)) {
-      const client = psql ? 'psql' : 'mysql';
-      const remedy = `Run the client in the database’s container: idunn exec ${target} CONTAINER -- ${client} …`;
-      const code = psql ? 'postgres-not-used' : 'mysql-not-used';
-      return refused(refusal(code, `${target} is a Compose project, whose databases are its own.`, { remedy }));
+    const inProject = project !== null && (psql || mysql) ? databaseCommand(project, request) : null;
+    if (inProject?.ok === false) return inProject;
+    if (request.dump && inProject === null) {
+      const remedy = `Run idunn backup ${target}, whose backup holds a dump.`;
+      return refused(refusal('request-invalid', '--dump is for a database in a Compose project.', { remedy }));
     }
-    const container = request.container ?? project?.website?.service;
+    const container = inProject?.value.container ?? request.container ?? project?.website?.service;
     const where = container === undefined ? {} : { container };
-    if (psql && state?.postgres === undefined) {
+    if (psql && project === null && state?.postgres === undefined) {
       return refused(refusal('postgres-not-used', `The live release of ${target} has no PostgreSQL store.`));
     }
-    if (mysql && state?.mysql === undefined) {
+    if (mysql && project === null && state?.mysql === undefined) {
       return refused(refusal('mysql-not-used', `The live release of ${target} has no MySQL store.`));
     }
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
     const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
-    const line = psql || mysql ? [psql ? 'psql' : 'mysql', ...command] : command;
+    const [client, dumper] = psql ? ['psql', 'pg_dump'] : ['mysql', 'mysqldump'];
+    const line = psql || mysql ? [request.dump ? dumper : client, ...command] : command;
     // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
     const words = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
@@ -94,7 +96,8 @@ export function createExecService(deps: ExecDeps): ExecService {
     const requires = permitted === undefined ? [] : [permitted.value];
     await registry.begin({ run, subject: target, activation }, who, { command: words, withLease, ...where }, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal, ...where };
-    const started = await exec.start({ ...asked, ...((psql || mysql) && { psql: true }) }).catch((fault: unknown) => {
+    const ofDatabase = inProject?.value ?? ((psql || mysql) && { psql: true as const });
+    const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
     });

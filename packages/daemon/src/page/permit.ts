@@ -146,6 +146,7 @@ async function ofCommand(asked: Routed): Promise<Need> {
   if (kind === 'restore')
     return only('kind operationId target file withCode withParts reason expect', ofRestore)(asked);
   if ('newState' in asked.body || 'withoutUndo' in asked.body || 'triedCommit' in asked.body) return null;
+  if ('upgradeDatabase' in asked.body) return null;
   if (kind === 'takeover' || ('allowBreaking' in asked.body && isOneOf(kind, 'up', 'rollback'))) {
     return bringsArtifacts(asked.body) ? null : 'operate';
   }

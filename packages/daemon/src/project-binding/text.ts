@@ -56,6 +56,7 @@ export function changedText(
   if (files !== undefined || dockerfile !== undefined) {
     set('compose', 'files', files?.length ? files : undefined);
     set('compose', 'dockerfile', dockerfile);
+    if (dockerfile === undefined) set('compose', 'servers', undefined);
   }
   if (request.commit !== undefined) set('source', 'minimum_revision', request.commit);
   if (website !== undefined) set('compose', 'website', website);

@@ -36,6 +36,7 @@ import { grantBinding, makeStateDirectories, recordGrant, resultOf } from '../ne
 import type { DraftDeps } from '../new-service/draft.ts';
 import { servedLast } from '../verify/dossier.ts';
 import { whyNotMoved } from './move.ts';
+import { addToProject } from './project.ts';
 import { dataInSqlite } from './sqlite-data.ts';
 
 const FETCH_MS = 60_000;
@@ -65,7 +66,10 @@ function notWritten(error: unknown): Outcome<never> {
  * download may take minutes. The app changes only once the server runs.
  */
 export async function addServer(deps: Deps, request: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
-  const { additions, turns } = deps;
+  const { additions, turns, context } = deps;
+  await context.fleet.read();
+  const bound = context.fleet.last.fleet.bindings.get(request.app);
+  if (bound?.binding.compose !== undefined) return addToProject(deps, bound, request).catch(notWritten);
   const taken = await takeStep(deps, request, request.operator?.step ?? 'prepare').catch(notWritten);
   if (!taken.ok) return taken;
   const target = taken.value.server;
@@ -97,12 +101,6 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const { bindings } = context.fleet.last.fleet;
   const bound = bindings.get(app);
   if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${app}.`));
-  if (bound.binding.compose !== undefined) {
-    const remedy = `Add ${kind} to its compose file, commit, and run idunn up ${app}.`;
-    return refused(
-      refusal('feature-not-yet-supported', `${app} is a Compose project, with its own servers.`, { remedy }),
-    );
-  }
   const { source } = bound.binding;
   const head = sourceRequest(bound.binding, source.selection, source.commit ?? null);
   const fetches = !operator && step !== 'undo' && isFromGit(source);

@@ -77,7 +77,7 @@ export function openProjectData(
     };
     // A grant without migrations asks for a fresh root, which the usual driver makes.
     const isSnapshot = (grant: Parameters<MigrationPort['run']>[0]): boolean =>
-      isProject(grant) && grant.migrations.length > 0;
+      isProject(grant) && (grant.migrations.length > 0 || grant.upgrades !== undefined);
     const port: Required<MigrationPort> = {
       async rehearse(change, signal, progress) {
         if (!isProject(change)) return usual.rehearse(change, signal, progress);

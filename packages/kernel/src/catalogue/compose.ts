@@ -26,6 +26,10 @@ export const composeErrors = entries({
     reason: 'The compose file no longer mounts a volume that holds data.',
     remedy: 'Keep the volume’s old name, or go on without its data with idunn up SERVICE --new-state.',
   }),
+  'compose-database-older': userFinal({
+    reason: 'The project has a newer major version of PostgreSQL, which cannot read the files of the old one.',
+    remedy: 'Run idunn up SERVICE --upgrade-database, which dumps and loads the data, first on a copy.',
+  }),
   'compose-container-failed': userFinal({
     reason: 'A container of a Compose project exited, failed its health check, or could not be started.',
     remedy: 'Read its last lines in the message or with idunn logs, correct the cause, and run idunn up again.',

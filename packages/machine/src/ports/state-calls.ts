@@ -52,6 +52,7 @@ const grant = z.tuple([
     epoch: count,
     overlap: flag,
     withoutBackup: flag,
+    upgrades: list(text).exactOptional(),
     keepsSchema: z.boolean(),
     ...version,
   }),
@@ -79,7 +80,7 @@ const ofChange = (asked: StateChange): CallSubject => ({
 
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
-    args: z.tuple([object({ ...change, isSkippable: flag })]),
+    args: z.tuple([object({ ...change, isSkippable: flag, upgradeDatabase: flag })]),
     answer: outcome(
       object({
         expectedGapMs: z.number(),

@@ -1,3 +1,4 @@
+import { SERVER_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 import { environmentName, relativePath, secretName } from '../configuration/fields.ts';
 import { list } from '../configuration/limits.ts';
@@ -18,11 +19,18 @@ const untrackedFile = z.union(
   '{ secret = "NAME" }, or a list of variables',
 );
 
+const server = z.strictObject({
+  kind: z.enum(SERVER_KINDS),
+  version: z.string().regex(/^\d[\w.-]{0,63}$/, 'a tag such as "17" or "17-alpine"'),
+  variables: z.record(environmentName, z.enum(['url', 'host', 'port', 'user', 'password', 'database'])),
+});
+
 /** `[compose]`: the service is a Compose project, and its repository needs no recipe. */
 export const composeTable = z.strictObject({
   /** Defaults to the files that Compose would take in each commit. */
   files: z.array(relativePath).min(1).max(16).optional(),
   dockerfile: relativePath.optional(),
+  servers: z.array(server).max(SERVER_KINDS.length).optional(),
   profiles: list(name),
   follow_tags: z
     .string()

@@ -17,7 +17,7 @@ const NO_ROOTS = 'Take [roots] out of the binding, and move [directories] of the
 const NO_DRIVER = 'Take route.driver out of the binding: a Service carries the route.';
 const OWN_RECIPE = 'Or take [compose] out of the binding, and run idunn init.';
 const IN_COMPOSE_FILE = 'Take it out of the binding, and set it for each container in the compose file.';
-const AS_CONTAINER = 'Take it out of the binding, and make the server a service of the compose file.';
+const AS_CONTAINER = 'Take it out of the binding, and run idunn add, which makes the server a container.';
 const BUILT_HERE = 'Take it out of the binding. To build elsewhere, push the image, and name it in the compose file.';
 
 /** All that a Windows agent can do. It refuses every other feature, so also each new one. */

@@ -9,6 +9,7 @@ import type { ConfigFault } from '../configuration/fault.ts';
 import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
+import { passwordVariableOf } from './servers.ts';
 
 /** Databases initialize, one-off containers migrate, and health checks have start periods, all on a small machine. */
 const DEADLINES = { seal_ms: 7_200_000, start_ms: 120_000, warming_ms: 600_000, ready_ms: 600_000 };
@@ -76,6 +77,12 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
     faults.push(fault(['state'], 'a project needs a root for its volumes', 'missing-field'));
   if (compose.dockerfile !== undefined && (compose.files !== undefined || compose.profiles.length > 0))
     faults.push(fault(['compose', 'dockerfile'], 'a lone Dockerfile has no compose files and no profiles'));
+  if (compose.servers !== undefined && compose.dockerfile === undefined)
+    faults.push(fault(['compose', 'servers'], 'it needs compose.dockerfile; a compose file names its own servers'));
+  for (const { kind } of compose.servers ?? []) {
+    if (!Object.hasOwn(environment, passwordVariableOf(kind)))
+      faults.push(fault(['compose', 'servers'], `${kind} needs the variable ${passwordVariableOf(kind)}`));
+  }
   if (binding.state?.backup_on_deploy === false)
     faults.push(fault(['state', 'backup_on_deploy'], 'each deployment of a project takes the snapshot that undoes it'));
   return faults;

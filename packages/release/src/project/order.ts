@@ -16,6 +16,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     target,
     files,
     ...(dockerfile !== undefined && { dockerfile }),
+    ...(compose.servers && { servers: compose.servers }),
     profiles,
     untracked: Object.fromEntries(
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),

@@ -11,6 +11,13 @@ export const publishedPort = z.object({
 /** How Idunn makes a file that the project names and Git does not track: from one secret, or from these variables. */
 export const untrackedFile = z.union([z.object({ secret: z.string() }), z.object({ variables: z.array(z.string()) })]);
 
+/** A container of `idunn add`. `variables` says which part of its login each of the app's variables gets. */
+const projectServer = z.object({
+  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey']),
+  version: z.string(),
+  variables: z.record(z.string(), z.enum(['url', 'host', 'port', 'user', 'password', 'database'])),
+});
+
 /** What Compose needs to read a project from a tree. Paths are relative to that tree. */
 export const projectFiles = z.object({
   /** Git's id of that tree. Every copy of it reads the same, so Compose need not read each. */
@@ -19,6 +26,8 @@ export const projectFiles = z.object({
   files: z.array(z.string()),
   /** The project is one container, built from this file. */
   dockerfile: z.exactOptional(z.string()),
+  /** Only beside a lone Dockerfile. */
+  servers: z.exactOptional(z.array(projectServer)),
   profiles: z.array(z.string()),
   untracked: z.record(z.string(), untrackedFile),
 });

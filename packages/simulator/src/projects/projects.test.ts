@@ -74,6 +74,19 @@ const COURSES: Readonly<Record<string, Course>> = {
     running: NEW,
     starts: ['migrate good/2', 'database', 'worker'],
   },
+  'an upgrade of its database': {
+    project: { trial: 'upgrades' },
+    deeds: [FIRST, up('good/2')],
+    running: NEW,
+    starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
+  },
+  'a failure after an upgrade': {
+    project: { trial: 'upgrades' },
+    deeds: [FIRST, up('exits-after-grant/2')],
+    running: OLD,
+    starts: ['upgrade', 'migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
+    restores: 1,
+  },
   'a failure that the old version survives': {
     deeds: [FIRST, up('says-failed/2')],
     running: OLD,

@@ -1,6 +1,6 @@
 // Stand-ins for images of Docker Hub, made of this machine's programs. Each has busybox as its shell and tools.
 import { existsSync, globSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { DOCKER_TOOLS } from '../../../../scripts/lib/docker-tools.mjs';
 import type { LayerSource } from './layers.ts';
 
@@ -38,6 +38,7 @@ const POSTGRES_ENTRYPOINT = `#!/bin/sh
 set -e
 if [ "$(id -u)" = 0 ]; then
   [ -z "$POSTGRES_PASSWORD_FILE" ] || export POSTGRES_PASSWORD="$(cat "$POSTGRES_PASSWORD_FILE")"
+  mkdir -p "$PGDATA"
   chown -R postgres:postgres "$PGDATA"
   chmod 700 "$PGDATA"
   exec start-stop-daemon --start --chuid postgres:postgres --pidfile /none --exec "$0" -- "$@"
@@ -84,7 +85,9 @@ function nginx(): Image | null {
 const inPlace = (paths: readonly string[]): Record<string, string> =>
   Object.fromEntries(paths.filter(existsSync).map((path) => [path, path]));
 
-function postgres(major: string): Image | null {
+/** With a variant, as in `18-trixie`, the files lie where the official image has them since version 18. */
+function postgres(tag: string): Image | null {
+  const [major = '', variant] = tag.split('-');
   const prefix = POSTGRES_PLACES.map((place) => join(place, major)).find((one) => existsSync(join(one, 'bin/initdb')));
   if (prefix === undefined) return null;
   const below = (directory: string, names: string): string[] =>
@@ -92,16 +95,17 @@ function postgres(major: string): Image | null {
   const data = '/var/lib/postgresql/data';
   const layer = {
     programs: inPlace([
-      ...below('bin', 'postgres initdb pg_ctl psql pg_isready pg_basebackup'),
-      ...below('lib', 'plpgsql.so dict_snowball.so'),
+      ...below('bin', 'postgres initdb pg_ctl psql pg_isready pg_basebackup pg_dump pg_dumpall vacuumdb'),
+      ...below('lib', 'plpgsql.so dict_snowball.so utf8_and_iso8859_1.so'),
     ]),
     copies: inPlace([join(prefix, 'share')]),
     texts: { '/usr/local/bin/docker-entrypoint.sh': POSTGRES_ENTRYPOINT },
     script: `mkdir -p .${data} docker-entrypoint-initdb.d; cd .${prefix}/share; rm -rf doc man terminfo`,
   };
+  const [volume, files] = variant ? [dirname(data), join(dirname(data), major, 'docker')] : [data, data];
   return image([layer], {
-    ...server(5432, data),
-    Env: [`PATH=${prefix}/bin:${PATH}`, `PGDATA=${data}`],
+    ...server(5432, volume),
+    Env: [`PATH=${prefix}/bin:${PATH}`, `PGDATA=${files}`, `PG_MAJOR=${major}`],
     Entrypoint: ['docker-entrypoint.sh'],
     Cmd: ['postgres'],
     StopSignal: 'SIGINT',

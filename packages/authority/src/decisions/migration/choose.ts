@@ -134,10 +134,11 @@ export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !=
 export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migration): boolean =>
   kind === 'migrate' && unmarked(from) === to && migrations.every((place) => place === plan.transition?.everyRelease);
 
-/** True if every release is compared, and no step has a program. Idunn then begins no run. */
+/** True if every release is compared, no step has a program, and no data is converted. No run then begins. */
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
   traitsOf(plan.state).comparesEveryRelease &&
   migration.kind === 'migrate' &&
+  migration.database?.containers?.upgrades === undefined &&
   stepsOf(plan, migration).every(({ run }) => run === null);
 
 /** The service does a part of the migration itself, after its grant. */

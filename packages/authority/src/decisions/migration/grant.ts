@@ -15,6 +15,7 @@ import { keepsSchema, named } from './choose.ts';
 export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan, migration: Migration): MigrationAsks {
   const { from, migrations, epoch, overlap, withoutBackup } = migration;
   if (epoch === undefined) throw new Error('a migration is granted only by its intent');
+  const upgrades = migration.database?.containers?.upgrades?.map(({ service }) => service);
   const grant = {
     subject,
     from,
@@ -22,6 +23,7 @@ export function grantFor(tx: TransactionRecord, subject: Deployable, plan: Plan,
     id: grantIdOf(tx.id),
     epoch,
     keepsSchema: keepsSchema(plan, migration),
+    ...(upgrades && { upgrades }),
   };
   return { ...grant, ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
 }

@@ -27,6 +27,7 @@ import {
   stepsOf,
   unmarked,
 } from './choose.ts';
+import { incumbentOn } from './findings.ts';
 import { failedRun } from './grant.ts';
 import { moveIn } from './move-in.ts';
 import { awaitRows, finishMove, isOvertaken, isVacant, vacate } from './rows.ts';
@@ -68,8 +69,14 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   if (migration.step === 'ran') return yield* recordSchema(h, migration);
   const what = `${named(migration)}; its rehearsal took ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
   const remedy = `it ends by itself; idunn expire ${tx.target} stops it`;
+  const grant = grantOf(h, migration);
+  const incumbent = grant.upgrades && incumbentOn(e, h.plan);
   // The driver consumes the grant before the program starts, so a retry never runs the program again (I6).
-  const end = yield* attempt(e, { kind: 'migrate', ...grantOf(h, migration) }, { what, remedy, untilMs });
+  const end = yield* attempt(
+    e,
+    { kind: 'migrate', ...grant, ...(incumbent && { incumbent }) },
+    { what, remedy, untilMs },
+  );
   const ran = { ...migration, tookMs: end.tookMs };
   const foreignMs = end.programMs ?? end.tookMs;
   const changes = { clock: 'restart', foreignMs, ...(end.warnings && { warnings: end.warnings }) } as const;

@@ -202,10 +202,11 @@ export function* rehearseMigration(
 function flagsForProject(
   tx: TransactionRecord,
   e: DeployEvidence,
-): Pick<StateChange, 'newState' | 'isIncumbentBehind'> {
+): Pick<StateChange, 'newState' | 'isIncumbentBehind' | 'upgradeDatabase'> {
   const live = onDuty(e.target);
   return {
     ...(asksForNewState(tx) && { newState: true }),
+    ...(tx.request.kind === 'up' && tx.request.upgradeDatabase && { upgradeDatabase: true }),
     ...(live !== null && isBehindData(currentVersion(e), live.revision) && { isIncumbentBehind: true }),
   };
 }

@@ -85,6 +85,7 @@ export type TargetPart = 'route' | 'observer' | 'state' | 'files' | 'records';
 export interface MigrationAsks
   extends Pick<MigrationGrant, 'id' | 'epoch' | 'from' | 'migrations' | 'keepsSchema' | 'overlap' | 'withoutBackup'> {
   readonly subject: Deployable;
+  readonly upgrades?: readonly string[];
 }
 
 /** An effect that rehearses has these if a replay follows it. */
@@ -244,12 +245,13 @@ export interface EffectShapes extends SiteEffectShapes {
         isSkippable?: true;
         newState?: true;
         isIncumbentBehind?: true;
+        upgradeDatabase?: true;
         replay?: ReplayAsks;
       };
     answers: MigrationRehearsal & { tookMs: number };
   };
   'back-up': { asks: MigrationAsks & { version?: BackupVersion }; answers: MigrationBackup };
-  migrate: { asks: MigrationAsks; answers: MigrationEnd };
+  migrate: { asks: MigrationAsks & { incumbent?: Pick<Deployable, 'plan' | 'release'> }; answers: MigrationEnd };
   /** `null`: the grant was never used. */
   'revoke-migration': { asks: MigrationAsks; answers: MigrationEnd | null };
   'compare-state': { asks: MigrationAsks; answers: 'unchanged' | 'may-differ' };

@@ -37,6 +37,7 @@ export async function migration(
       ...(isSkippable && { isSkippable }),
       ...(newState && { newState }),
       ...(isIncumbentBehind && { isIncumbentBehind }),
+      ...(effect.upgradeDatabase && { upgradeDatabase: effect.upgradeDatabase }),
     };
     const asked = { ...change, plan, ...(incumbent && { incumbent }), ...flags };
     const passed = await withReplay(context, effect.replay, (replay) =>
@@ -44,11 +45,23 @@ export async function migration(
     );
     return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
   }
-  const { id, epoch, keepsSchema, overlap, withoutBackup } = effect;
+  const { id, epoch, keepsSchema, overlap, withoutBackup, upgrades } = effect;
   const waivers = { ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
-  const grant = { ...change, id, epoch, keepsSchema, incarnation: subject.incarnation, ...waivers };
+  const grant = {
+    ...change,
+    id,
+    epoch,
+    keepsSchema,
+    incarnation: subject.incarnation,
+    ...waivers,
+    ...(upgrades && { upgrades }),
+  };
   if (effect.kind === 'back-up') return port.backUp({ ...grant, ...effect.version }, signal);
-  if (effect.kind === 'migrate') return port.run(grant, signal);
+  if (effect.kind === 'migrate') {
+    const { incumbent: old } = effect;
+    const incumbent = old && { plan: await planOf(context, old), release: old.release };
+    return port.run({ ...grant, ...(incumbent && { incumbent }) }, signal);
+  }
   if (effect.kind === 'compare-state') return ok((await port.isUnchanged?.(grant)) ? 'unchanged' : 'may-differ');
   if (effect.kind === 'discard-undo') return port.discardUndo?.(grant) ?? ok('discarded');
   const end = await port.revoke(grant);

@@ -101,6 +101,7 @@ export function requestOf(
         ...(command.noCache === undefined ? {} : { noCache: true }),
         ...(command.newState === undefined ? {} : { newState: true }),
         ...(command.withoutUndo === undefined ? {} : { withoutUndo: true }),
+        ...(command.upgradeDatabase === undefined ? {} : { upgradeDatabase: true }),
         ...allowanceOf(command),
       };
     case 'rollback':

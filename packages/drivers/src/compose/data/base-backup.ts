@@ -64,7 +64,7 @@ export async function takeBaseBackup(orders: BaseBackupOrders): Promise<void> {
   applyMetadata(Buffer.from(copy), metadataOf(Buffer.from(`${live.path}/.`), live.status));
 }
 
-function orThrow<T>(outcome: Outcome<T>): T {
+export function orThrow<T>(outcome: Outcome<T>): T {
   if (!outcome.ok) throw new Error(outcome.refusal.reason);
   return outcome.value;
 }

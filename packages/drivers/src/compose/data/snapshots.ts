@@ -1,4 +1,4 @@
-// A deployment's snapshot of a project. The project's own containers migrate, so the grant runs no program.
+// A deployment's snapshot of a project. The project's own containers migrate, so the grant runs at most an upgrade.
 
 import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal, StateChange } from '@idunn/authority';
@@ -24,6 +24,7 @@ import { positionOf } from '../../state/backups/take.ts';
 import { GrantStore } from '../../state/migration/grant-store.ts';
 import { whyNotFenced } from '../../state/migration/stores.ts';
 import { dataDirectory } from '../names.ts';
+import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';
 import { factsOfCopy } from './facts.ts';
 import { listUnpacked, packingJobs } from './packing.ts';
@@ -33,6 +34,7 @@ import { snapshotPaths, snapshotRoot } from './snapshot-place.ts';
 import type { ProjectStore } from './store.ts';
 
 const NOTHING_RAN: MigrationEnd = { outcome: 'succeeded', tookMs: 0, detail: 'the project migrates by itself' };
+const INTERRUPTED: MigrationEnd = { outcome: 'interrupted', tookMs: 0, detail: 'Idunn was stopped meanwhile.' };
 
 export class ProjectSnapshots {
   readonly #store: ProjectStore;
@@ -73,6 +75,8 @@ export class ProjectSnapshots {
       });
     }
     const obstacle = whyImmovable(state) ?? whyNoRoomForUndo([state.root, context.directories.releases], roomBytes);
+    // An upgrade deletes the old files, so it must be possible to undo it.
+    if (obstacle !== null && rehearsed.database?.containers?.upgrades) return refused(obstacle);
     // Only a release that the old version cannot follow is ever undone with its data.
     const isUndone = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = isUndone && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
@@ -95,14 +99,16 @@ export class ProjectSnapshots {
   }
 
   run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
-    return this.#inTurn(grant, outer, async () => {
+    return this.#inTurn(grant, outer, async (signal) => {
       const use = this.#grants.read(grant);
-      if (use.status === 'spent') return ok(use.end ?? NOTHING_RAN);
+      if (use.status === 'spent') return ok(use.end ?? INTERRUPTED);
       const why =
         use.backup === null && !grant.withoutBackup ? isVoid('no backup was taken for it') : await this.#whyVoid(grant);
       if (why !== null) return why;
-      await this.#grants.write(grant, { status: 'spent', end: NOTHING_RAN });
-      return ok(NOTHING_RAN);
+      await this.#grants.write(grant, { status: 'spent' });
+      const end = grant.upgrades ? await upgradeLive(this.#store.deps.context, grant, signal) : NOTHING_RAN;
+      await this.#grants.write(grant, { end });
+      return ok(end);
     });
   }
 
@@ -110,7 +116,8 @@ export class ProjectSnapshots {
     this.#busy.get(grant.id)?.abort();
     return this.#inTurn(grant, null, async () => {
       const { status, end } = this.#grants.read(grant);
-      if (status === 'spent') return seen(end ?? NOTHING_RAN);
+      if (grant.upgrades) await endUpgrade(this.#store.deps.context, grant);
+      if (status === 'spent') return seen(end ?? INTERRUPTED);
       await this.#grants.write(grant, { status: 'void' });
       return absent;
     }).catch((error: unknown) => unknown(messageOf(error)));
@@ -146,7 +153,8 @@ export class ProjectSnapshots {
         schema: 'idunn.backup-manifest/v1',
         fleet,
         target,
-        kind: keepsSchema ? 'deployment' : 'migration',
+        // The only way back across an upgrade must not be pruned as routine.
+        kind: keepsSchema && !grant.upgrades ? 'deployment' : 'migration',
         takenAt: new Date(context.clock.wallMs()).toISOString(),
         actor: 'idunn',
         reason: `before commit ${source.commit.slice(0, 12)}`,

@@ -17,6 +17,7 @@ import type { ProgramEnd } from '../program.ts';
 import { editedEnvFile, envFileOf } from './env-file.ts';
 import { errorIn } from './messages.ts';
 import { type ReadingContext, runSandboxed } from './sandboxed.ts';
+import { withServerContainer } from './servers.ts';
 import { FILE_LIMIT_BYTES, trackedText } from './tree.ts';
 import { type ProjectValues, untrackedContents } from './values.ts';
 
@@ -111,8 +112,14 @@ export function modelOf(
 export const invalid = (reason: string, remedy?: string): Refusal =>
   refusal('compose-invalid', reason, remedy === undefined ? {} : { remedy });
 
-/** What Compose would print for a project of one container that is built from this Dockerfile. */
-export const loneModel = ({ target, values }: ConfigRequest, dockerfile: string): ComposeModel => ({
+/** What Compose would print for a container that is built from this Dockerfile, and for its servers. */
+export const loneModel = (request: ConfigRequest, dockerfile: string): ComposeModel =>
+  (request.project.servers ?? []).reduce(
+    (model, server) => withServerContainer(model, LONE_SERVICE, server),
+    appModel(request, dockerfile),
+  );
+
+const appModel = ({ target, values }: ConfigRequest, dockerfile: string): ComposeModel => ({
   name: target,
   services: {
     [LONE_SERVICE]: {

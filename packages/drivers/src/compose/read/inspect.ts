@@ -65,6 +65,7 @@ export async function inspectProject(
     project: {
       ...(order.tree !== undefined && { tree: order.tree }),
       ...chosen.value,
+      ...(order.servers && { servers: order.servers }),
       profiles,
       untracked: { ...Object.fromEntries([...made].map((path) => [path, others])), ...untracked },
     },

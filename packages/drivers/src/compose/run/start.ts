@@ -1,6 +1,7 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
+import { checkNoFilesMissed } from '../postgres/locate.ts';
 import { seedVolumes } from '../watch/seed.ts';
 import { writeModel } from './compose-up.ts';
 import { keptServices } from './digests.ts';
@@ -52,6 +53,9 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const leaving = found.value.filter(({ service }) => !kept.has(service));
   const removed = await removeContainers(context, placement, leaving, DEFAULT_GRACE_MS);
   if (!removed.ok) return removed;
+  const starting = Object.keys(model.services).filter((name) => !kept.has(name));
+  const checked = await checkNoFilesMissed(context, project, placement.data, starting);
+  if (!checked.ok) return checked;
   await seedVolumes(context, project, (await readLedger(placement)).volumes, request.signal);
   const mounted = await prepareMounts(context, project);
   if (!mounted.ok) return mounted;

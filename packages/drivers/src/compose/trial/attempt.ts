@@ -46,7 +46,11 @@ export async function yielding<T>(
 /** `then` runs while the containers do. A refusal is a fault of the machine or of the live data, not of the build. */
 export function attempt<T>(
   copy: IsolatedCopy,
-  start: CopyStart & { readonly state: StateContract },
+  start: CopyStart & {
+    readonly state: StateContract;
+    /** Converts the copy before the start. */
+    readonly upgrade?: { run(signal: AbortSignal): Promise<Outcome<unknown>> } | null;
+  },
   outer: AbortSignal,
   then: (started: FreshStart, signal: AbortSignal) => Promise<T>,
 ): Promise<Outcome<CopyAttempt<T>>> {
@@ -62,6 +66,8 @@ export function attempt<T>(
     if (!data.ok) return data;
     const copyMs = context.clock.monotonicMs() - beganMs;
     const fingerprints = await fingerprintsOf(await isolated(copy, start));
+    const upgraded = await start.upgrade?.run(signal);
+    if (upgraded?.ok === false) return upgraded;
     const started = await startIsolated(copy, start, signal);
     if (!started.ok) return ok(started);
     return ok({ ok: true, value: await then({ ...started, data: data.value, copyMs, fingerprints }, signal) });

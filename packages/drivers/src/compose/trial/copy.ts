@@ -53,10 +53,10 @@ const copiesDirectory = (context: ComposeContext, target: string): string =>
  */
 export function onCopy<T>(
   context: ComposeContext,
-  { target, data }: { readonly target: string; readonly data?: string },
+  request: { readonly target: string; readonly data?: string; readonly kind?: 'upgrade' },
   work: (copy: IsolatedCopy) => Promise<T>,
 ): Promise<T> {
-  const kind = data === undefined ? 'trial' : 'backup';
+  const { target, data, kind = data === undefined ? 'trial' : 'backup' } = request;
   const directory = join(copiesDirectory(context, target), kind);
   const placement = copyPlacement(context, target, kind, data ?? join(directory, 'data'));
   const copy: IsolatedCopy = { context, placement, standIns: join(directory, 'stand-ins'), bytes: 0 };
@@ -106,7 +106,7 @@ export function removeLeftoverCopies(context: ComposeContext): void {
     if (!removed.ok) throw new Error(`${removed.refusal.reason} The next trial removes it.`);
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
       await removeTree(copiesDirectory(context, target));
-      for (const kind of ['trial', 'backup'])
+      for (const kind of ['trial', 'backup', 'upgrade'])
         await removeTree(copyPlacement(context, target, kind, '').privateDirectory);
     }
   });

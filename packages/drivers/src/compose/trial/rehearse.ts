@@ -5,6 +5,7 @@ import { projectOf, type RehearsalContract, type ReleaseProgress, type StateCont
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
+import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
 import { abandonedAnonymous } from '../read/abandoned.ts';
 import { checkVolumes, mountsInData } from '../run/mounts.ts';
 import { prepareProject } from '../run/prepare.ts';
@@ -37,6 +38,7 @@ interface Trial {
   readonly old: FollowUp['old'];
   readonly shape: ProjectShape;
   readonly memo: TrialMemo;
+  readonly upgrade: UpgradeTrial | null;
   readonly progress: ReleaseProgress;
 }
 
@@ -65,14 +67,19 @@ export async function rehearseProject(
     const before = incumbent && { target, release: incumbent.release, launch: incumbent.plan.launch };
     const live = before && (await prepareProject(context, before, placement, signal));
     const old = incumbent && live?.ok ? { project: live.value, health: incumbent.plan.health } : null;
-    const dropped = old && (await whyDropsData(change, state, old.project, project.value));
+    const versions = { old: old?.project ?? null, next: project.value, progress };
+    const needed = await upgradeTrialFor(copy, change, versions, signal);
+    if (!needed.ok) return needed;
+    const upgrade = needed.value;
+    const dropped = old && (await whyDropsData(change, state, upgrade?.sources ?? [], old.project, project.value));
     if (dropped !== null) return refused(dropped);
     const { model } = project.value;
     const shape = { model, website: websiteOf(plan), changed: changedServices(old?.project.model ?? null, model) };
     const memo = await readMemo(context, target, JSON.stringify([rehearsal.network, rehearsal.timeoutMs]));
-    const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, progress };
+    const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };
     const [tried, writes] = await Promise.all([tryInRounds(trial, signal), projectWrites(context, target)]);
-    return tried.ok ? ok(withWritesLeftBehind(tried.value, target, writes)) : tried;
+    const found = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
+    return found.ok ? ok(withWritesLeftBehind(found.value, target, writes)) : found;
   });
 }
 
@@ -80,6 +87,7 @@ export async function rehearseProject(
 async function whyDropsData(
   { plan: { target }, incumbent, migrations, newState }: StateChange,
   state: StateContract,
+  carried: readonly string[],
   ...projects: readonly [old: RunnableProject, next: RunnableProject]
 ): Promise<Refusal | null> {
   if (newState === true || migrations.length === 0) return null;
@@ -87,7 +95,7 @@ async function whyDropsData(
     mountsInData(one, Object.keys(one.model.services)).map(({ path }) => path),
   );
   const [data, declared] = [dataDirectory(state), incumbent?.plan.state?.project?.volumes ?? []];
-  const left = await abandonedAnonymous(data, { before, after, declared });
+  const left = await abandonedAnonymous(data, { before, after: [...after, ...carried], declared });
   if (left.length === 0) return null;
   const reason = `This release no longer mounts ${left.join(' and ')} of ${data}, where ${target} has data.`;
   const remedy =
@@ -98,7 +106,7 @@ async function whyDropsData(
 
 /** Each round leaves out more containers: those that do not fit, or that work on no copy. So the rounds end. */
 async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>> {
-  const { copy, change, state, rehearsal, project, old, shape, memo, progress } = trial;
+  const { copy, change, state, rehearsal, project, old, shape, memo, upgrade, progress } = trial;
   const { context, placement } = copy;
   const { plan, replay: orders } = change;
   if (await isLargerThan(dataDirectory(state), rehearsal.copyLimitBytes)) {
@@ -119,9 +127,9 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
   let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? HOPELESS_MS : Infinity);
   for (let leftOut: LeftOut = fits; ; ) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };
-    const tried = await attempt(copy, start, signal, async (started, stop) => ({
+    const tried = await attempt(copy, { ...start, upgrade }, signal, async (started, stop) => ({
       steady: started.steady,
-      findings: await afterStart(copy, started, { start, old, orders }, stop),
+      findings: await afterStart(copy, started, { start, old: upgrade ? null : old, orders }, stop),
     }));
     if (!tried.ok) return tried;
     if (tried.value.ok) {

@@ -70,7 +70,7 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     socket.destroy();
   }
   const ended = done.then(async (): Promise<ExecEnd> => {
-    const exitCode = (await stateOnce(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
+    const exitCode = await exitCodeOf(context, exec);
     if (cause === null && KILLED.has(exitCode) && (await hasStopped(context, chosen.value.Id))) {
       ending.resolve((cause = 'service-stopped'));
     }
@@ -105,6 +105,10 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
   if (exec !== null) await signalExec(context, exec, 'SIGKILL');
   await unlinkIfThere(ticket);
 }
+
+/** For a command whose output has ended; `null` if the engine does not tell. */
+export const exitCodeOf = async (context: ComposeContext, exec: string): Promise<number | null> =>
+  (await stateOnce(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
 
 /** The command's state once it is as wanted; `null` if the engine does not say so in time. */
 async function stateOnce(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {

@@ -13,6 +13,11 @@ export interface ProjectWorld {
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 
+const UPGRADE = {
+  breaksOld: ['its database cannot read the new files'],
+  containers: { replaced: [], notes: [], hasOldSurvived: false, upgrades: [{ service: 'database', from: 1, to: 2 }] },
+};
+
 function findingsOf({ trial }: SimulatedProject, hasIncumbent: boolean): DatabaseFindings {
   return {
     copiedBytes: 0,
@@ -24,6 +29,7 @@ function findingsOf({ trial }: SimulatedProject, hasIncumbent: boolean): Databas
     breaksOld: trial === 'breaks-old' && hasIncumbent ? ['its website fails on the migrated copy'] : [],
     breaksNew: [],
     ...(trial === 'untried' && { untried: 'it needs the network' }),
+    ...(trial === 'upgrades' && hasIncumbent && UPGRADE),
   };
 }
 
@@ -68,6 +74,10 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
         const passed = await migration.rehearse(change, ...rest);
         const database = findingsOf(project, change.incumbent !== undefined);
         return passed.ok ? ok({ ...passed.value, database }) : passed;
+      },
+      run(grant, signal) {
+        if (grant.upgrades && grant.incumbent) containers.starts.push('upgrade');
+        return migration.run(grant, signal);
       },
       async backUp(...asked) {
         const taken = await migration.backUp(...asked);

@@ -1,0 +1,104 @@
+// Dumps a whole PostgreSQL cluster into a file, and makes a new one from that.
+import { createWriteStream } from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import { fileChunks } from '@idunn/kernel/helper';
+import { z } from 'zod';
+import type { RunInContainer } from './containers.ts';
+import { makeLoadable } from './dump-file.ts';
+import { CLUSTER_FACTS, CREATE_CLUSTER, OWN_FILES, PRINT_LOGIN, START_SERVER } from './scripts.ts';
+
+/** A terse error quotes no row. */
+const PSQL = ['psql', '--no-psqlrc', '--quiet', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse'];
+/** Without `--clean`, the databases postgres and template1 would lose their settings, grants and locales. */
+const DUMP = ['pg_dumpall', '--clean', '--if-exists', '--quote-all-identifiers'];
+const STOP = ['pg_ctl', 'stop', '--wait', '--mode=fast', '--timeout=3600'];
+const LOADED = 'idunn-loaded';
+/** These override the service's variables, and the settings of its roles and databases. */
+const CONNECTION = {
+  PGHOST: '127.0.0.1',
+  PGPORT: '5432',
+  PGDATABASE: 'template1',
+  PGSSLMODE: 'disable',
+  PGOPTIONS: '-c default_transaction_read_only=off -c statement_timeout=0 -c log_statement=none',
+};
+
+const locale = z.string().nullish();
+const factsSchema = z.object({
+  superuser: z.string(),
+  hasChecksums: z.boolean(),
+  encoding: z.string(),
+  template: z.object({
+    datcollate: z.string(),
+    datctype: z.string(),
+    datlocprovider: z.string().optional(),
+    daticulocale: locale,
+    datlocale: locale,
+  }),
+  obstacles: z.array(z.string()),
+});
+type DumpedCluster = z.infer<typeof factsSchema>;
+
+interface ClusterWork {
+  readonly server: RunInContainer;
+  /** The server's own options, which may load the libraries of extensions. */
+  readonly options: readonly string[];
+  readonly file: string;
+}
+
+const script = (text: string, ...args: readonly string[]): readonly string[] => ['sh', '-ec', text, 'sh', ...args];
+
+/** Runs commands as the server's user, and connects them as `role`. */
+async function asOwner(server: RunInContainer, role: string): Promise<RunInContainer> {
+  const isRoot = (await server(['id', '-u'])) === '0';
+  if (isRoot) await server(script(OWN_FILES));
+  const login = { ...(isRoot && { user: 'postgres' }), variables: { ...CONNECTION, PGUSER: role } };
+  return (argv, options) => server(argv, { ...login, ...options });
+}
+
+/** `client` has the new version's pg_dumpall. Only that knows what has changed, such as the default privileges. */
+export async function dumpCluster(
+  { server, options, file }: ClusterWork,
+  client: RunInContainer,
+): Promise<DumpedCluster> {
+  const role = await server(script(PRINT_LOGIN));
+  const run = await asOwner(server, role);
+  await run(script(START_SERVER, ...options));
+  const facts = factsSchema.parse(JSON.parse(await run([...PSQL, '--no-align', '--tuples-only', '-c', CLUSTER_FACTS])));
+  if (facts.obstacles.length > 0) throw new Error(`a dump cannot carry ${facts.obstacles.join(', ')}`);
+  await client(DUMP, {
+    variables: { ...CONNECTION, PGUSER: role },
+    read: (output) => pipeline(output, createWriteStream(file, { mode: 0o600 })),
+  });
+  await makeLoadable(file, facts.superuser);
+  return facts;
+}
+
+/** The image's entry point does not run, so neither do its init scripts. The files are durable when this returns. */
+export async function loadCluster({ server, options, file }: ClusterWork, facts: DumpedCluster): Promise<void> {
+  const run = await asOwner(server, facts.superuser);
+  await run(script(CREATE_CLUSTER, ...initdbOptions(facts)));
+  await run(script(START_SERVER, ...options));
+  async function* input(): AsyncGenerator<Uint8Array> {
+    yield* fileChunks(file);
+    yield Buffer.from(`\\echo ${LOADED}\n`);
+  }
+  // psql also exits with 0 if its input ends early.
+  const output = await run([...PSQL, '--dbname=postgres', '--output=/dev/null'], { input: input() });
+  if (!output.endsWith(LOADED)) throw new Error('psql did not get the whole dump');
+  await run(['vacuumdb', '--all', '--analyze-only', '--quiet']);
+  await run(STOP);
+  await run(['initdb', '--sync-only']);
+}
+
+function initdbOptions({ superuser, hasChecksums, encoding, template }: DumpedCluster): readonly string[] {
+  const provider = { i: 'icu', b: 'builtin' }[template.datlocprovider ?? ''];
+  const ofProvider = template.datlocale ?? template.daticulocale;
+  return [
+    `--username=${superuser}`,
+    `--encoding=${encoding}`,
+    `--lc-collate=${template.datcollate}`,
+    `--lc-ctype=${template.datctype}`,
+    ...(provider === undefined ? [] : [`--locale-provider=${provider}`, `--${provider}-locale=${ofProvider}`]),
+    ...(hasChecksums ? ['--data-checksums'] : []),
+  ];
+}

@@ -1,0 +1,24 @@
+import { open } from 'node:fs/promises';
+
+/** The roles come first in a dump. */
+const ROLES_LIMIT_BYTES = 8 * 1_024 ** 2;
+const END = '-- PostgreSQL database cluster dump complete';
+const END_BYTES = 512;
+
+/**
+ * Checks that a dump is whole. It then turns the two statements that replace initdb's superuser into comments, because
+ * they always fail. So the load can stop at any error.
+ */
+export async function makeLoadable(file: string, superuser: string): Promise<void> {
+  await using dump = await open(file, 'r+');
+  const { size } = await dump.stat();
+  const read = async (position: number, bytes: number): Promise<Buffer> =>
+    (await dump.read(Buffer.alloc(bytes), 0, bytes, position)).buffer;
+  if (!(await read(Math.max(0, size - END_BYTES), END_BYTES)).includes(END)) throw new Error('the dump is cut short');
+  const head = await read(0, Math.min(size, ROLES_LIMIT_BYTES));
+  for (const statement of ['DROP ROLE IF EXISTS', 'CREATE ROLE']) {
+    const at = head.indexOf(`\n${statement} "${superuser.replaceAll('"', '""')}";\n`);
+    if (at === -1) throw new Error(`the dump lacks the role ${superuser}`);
+    await dump.write('--', at + 1);
+  }
+}

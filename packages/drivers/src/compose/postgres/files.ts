@@ -1,0 +1,29 @@
+import { chmod, chown, lstat, readdir, rename } from 'node:fs/promises';
+import { removeTree } from '@idunn/kernel/ownership';
+import { MODES, makeOpenDirectory, walk } from '../run/pinned.ts';
+import { below } from '../run/storage.ts';
+
+/** What belongs to one version's cluster. All else is the operator's, such as settings and certificates. */
+const OF_CLUSTER = new Set(
+  `PG_VERSION backup_label.old backup_manifest base current_logfiles global pg_commit_ts pg_dynshmem pg_logical
+  pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase
+  pg_wal pg_xact postmaster.opts postmaster.pid`.split(/\s+/),
+);
+
+/** Deletes the cluster in `from`, and moves the other files to `to`. No container may have either mounted. */
+export async function clearCluster(data: string, from: string, to: string): Promise<void> {
+  await using source = await walk(data, from);
+  if (!source.isWhole || !source.found?.status.isDirectory()) throw new Error(`${from} is no directory`);
+  const { path, status } = source.found;
+  if ((await lstat(`${path}/pg_wal`)).isSymbolicLink()) throw new Error('its pg_wal lies in another directory');
+  for (const name of OF_CLUSTER) await removeTree(`${path}/${name}`);
+  if (from === to) return;
+  await using destination = await walk(data, to, makeOpenDirectory);
+  if (!destination.isWhole || !destination.found?.status.isDirectory()) throw new Error(`${to} is no directory`);
+  for (const name of await readdir(path)) {
+    if (below(`${from}/${name}`, to) === null) await rename(`${path}/${name}`, `${destination.found.path}/${name}`);
+  }
+  await chown(destination.found.path, status.uid, status.gid);
+  // The new directory may lie inside the old one, and the new image's user may be another.
+  await chmod(path, MODES.directory);
+}

@@ -1,0 +1,114 @@
+// Finds the PostgreSQL servers of a project, and their files.
+import { join, posix } from 'node:path';
+import { type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
+import { z } from 'zod';
+import { namesIn } from '../../system/files.ts';
+import type { ComposeContext } from '../context.ts';
+import { inspectImage } from '../images/engine.ts';
+import { unescaped } from '../model.ts';
+import { volumePath } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
+import { walk } from '../run/pinned.ts';
+import { anonymousVolume, below, pathsOf } from '../run/storage.ts';
+
+/** The `VOLUME` of the official image. */
+const VOLUMES = { before18: '/var/lib/postgresql/data', since18: '/var/lib/postgresql' } as const;
+const VERSION_LIMIT_BYTES = 16;
+
+const words = z.array(z.string()).nullish();
+const imageConfig = z.object({ Env: words, Cmd: words });
+
+export interface PostgresService {
+  /** The image's `PG_MAJOR`, if it has one. */
+  readonly major: number | null;
+  /** `PGDATA` and the mount that holds it, relative to the project's data directory. */
+  readonly directory: string;
+  readonly mount: string;
+  /** Where the container sees that mount. */
+  readonly mountTarget: string;
+  readonly isAnonymous: boolean;
+  /** The server's options in the container's command; `null` if that is another program. */
+  readonly options: readonly string[] | null;
+}
+
+/** `null` unless the service runs an image like the official one, with its files in the project's data. */
+export async function postgresService(
+  { engine }: Pick<ComposeContext, 'engine'>,
+  { model, images, placement }: RunnableProject,
+  name: string,
+): Promise<Outcome<PostgresService | null>> {
+  const [service, id] = [model.services[name], images[name]?.id];
+  if (service?.volumes === undefined || id === undefined) return ok(null);
+  const image = await inspectImage(engine, id);
+  if (!image.ok) return image;
+  const { Env, Cmd } = imageConfig.parse(image.value?.Config ?? {});
+  const ofImage = (variable: string): string | undefined =>
+    Env?.find((line) => line.startsWith(`${variable}=`))?.slice(variable.length + 1);
+  const usual = ofImage('PGDATA');
+  // The images of pgautoupgrade have PGTARGET, and upgrade their files themselves.
+  if (usual === undefined || ofImage('PGTARGET') !== undefined) return ok(null);
+  const inside = posix.resolve('/', unescaped(service.environment?.['PGDATA'] ?? '') || usual);
+  const [holder] = pathsOf(model, service)
+    .filter(({ kind, target }) => kind !== 'file' && below(target, inside) !== null)
+    .toSorted((one, other) => other.target.length - one.target.length);
+  const mount = holder?.isWritable ? below(placement.data, holder.path) : null;
+  if (holder === undefined || mount === null) return ok(null);
+  const command = words.parse(service['command'])?.map(unescaped) ?? (service['entrypoint'] ? null : Cmd) ?? [];
+  return ok({
+    major: Number(ofImage('PG_MAJOR')) || null,
+    directory: join(mount, posix.relative(holder.target, inside)),
+    mount,
+    mountTarget: holder.target,
+    isAnonymous: mount === volumePath(anonymousVolume(name, posix.resolve(holder.target))),
+    options: serverOptions(command),
+  });
+}
+
+function serverOptions(command: readonly string[]): readonly string[] | null {
+  const [first = '', ...rest] = command;
+  if (first.startsWith('-')) return command;
+  return posix.basename(first) === 'postgres' ? rest : null;
+}
+
+/** The major version of the files in a directory; `null` if it has none. */
+export async function majorOfFiles(data: string, directory: string): Promise<number | null> {
+  await using there = await walk(data, directory);
+  if (!there.isWhole || !there.found?.status.isDirectory()) return null;
+  const text = readPlainFileSync(`${there.found.path}/PG_VERSION`, { limitBytes: VERSION_LIMIT_BYTES });
+  return Number(text?.toString()) || null;
+}
+
+/**
+ * Since version 18, each version of the image has a directory of its own. So it could start empty beside the files of
+ * another, as after the restore of an older backup (C4).
+ */
+export async function checkNoFilesMissed(
+  context: Pick<ComposeContext, 'engine'>,
+  project: RunnableProject,
+  data: string,
+  services: readonly string[],
+): Promise<Outcome<'checked'>> {
+  for (const name of services.filter((one) => project.images[one]?.volumes.includes(VOLUMES.since18))) {
+    const found = await postgresService(context, project, name);
+    if (!found.ok) return found;
+    if (found.value === null || (await majorOfFiles(data, found.value.directory)) !== null) continue;
+    const { mount, isAnonymous } = found.value;
+    const mounts = pathsOf(project.model, project.model.services[name] ?? {});
+    const atOldPath = mounts.filter(({ target }) => below(VOLUMES.before18, target) === '');
+    const places = [
+      mount,
+      join(mount, 'data'),
+      ...(await namesIn(join(data, mount))).map((version) => join(mount, version, 'docker')),
+      ...atOldPath.flatMap(({ path }) => below(project.placement.data, path) ?? []),
+      ...(isAnonymous ? [volumePath(anonymousVolume(name, VOLUMES.before18))] : []),
+    ];
+    for (const place of places) {
+      const major = await majorOfFiles(data, place);
+      if (major === null) continue;
+      const reason = `${name} would start empty, because it does not read PostgreSQL ${major}’s files in ${place}.`;
+      const remedy = `Deploy the commit with PostgreSQL ${major} first, and upgrade while that runs.`;
+      return refused(refusal('compose-drops-data', reason, { remedy }));
+    }
+  }
+  return ok('checked');
+}

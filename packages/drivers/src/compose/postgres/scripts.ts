@@ -1,0 +1,52 @@
+// The fixed texts that an upgrade runs in its containers. They need only a POSIX shell and PostgreSQL's programs.
+
+/** Every container can write here, even with a read-only root. */
+const SCRATCH = '/dev/shm';
+
+export const PRINT_LOGIN = `if [ -n "$POSTGRES_USER_FILE" ]; then cat "$POSTGRES_USER_FILE"
+else printf %s "\${POSTGRES_USER:-postgres}"; fi`;
+
+/** As in the official entry point. The user postgres is 70 on Alpine, and 999 on Debian. */
+export const OWN_FILES = 'find "$PGDATA" ! -user postgres -exec chown -h postgres:postgres {} +';
+
+/** Takes the server's options. Nothing but the upgrade can reach this loopback, so it needs no password. */
+export const START_SERVER = `rm -f "$PGDATA/postmaster.pid"
+chmod 700 "$PGDATA"
+echo 'host all all 127.0.0.1/32 trust' > ${SCRATCH}/hba
+postgres "$@" -c hba_file=${SCRATCH}/hba -c listen_addresses=127.0.0.1 -c port=5432 -c unix_socket_directories= \\
+  -c ssl=off -c fsync=off -c full_page_writes=off -c autovacuum=off -c archive_mode=off -c synchronous_standby_names= \\
+  -c cron.launch_active_jobs=off -c logging_collector=off -c log_destination=stderr > ${SCRATCH}/log 2>&1 &
+until pg_isready --quiet; do
+  kill -0 $! 2> /dev/null || { cat ${SCRATCH}/log >&2; exit 1; }
+  sleep 0.1
+done`;
+
+/** Takes initdb's options. The old settings are in the directory already, and stay. */
+export const CREATE_CLUSTER = `if ! id -un > /dev/null 2>&1; then
+  # initdb needs a name for its user.
+  export NSS_WRAPPER_PASSWD=${SCRATCH}/passwd NSS_WRAPPER_GROUP=/etc/group LD_PRELOAD=libnss_wrapper.so
+  echo "postgres:x:$(id -u):$(id -g)::$PGDATA:/bin/false" > "$NSS_WRAPPER_PASSWD"
+fi
+fresh="$PGDATA/.idunn-new"
+initdb --pgdata="$fresh" --no-sync --auth=reject "$@" > /dev/null
+for path in "$fresh"/*; do [ -e "$PGDATA/\${path##*/}" ] || mv "$path" "$PGDATA"; done
+rm -r "$fresh"`;
+
+/** What initdb must be told, and what a dump would silently lack. The columns of pg_database differ by version. */
+export const CLUSTER_FACTS = `SELECT json_build_object(
+  'superuser', (SELECT rolname FROM pg_roles WHERE oid = 10),
+  'hasChecksums', current_setting('data_checksums') = 'on',
+  'encoding', pg_encoding_to_char(encoding),
+  'template', to_json(template),
+  'obstacles', ARRAY(
+    SELECT 'the tablespace ' || spcname FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global')
+    UNION ALL SELECT 'the replication slot ' || slot_name FROM pg_replication_slots
+    UNION ALL SELECT 'the subscription ' || subname FROM pg_subscription
+    UNION ALL SELECT 'the prepared transaction ' || gid FROM pg_prepared_xacts
+    UNION ALL SELECT 'the closed database ' || datname FROM pg_database
+      WHERE NOT datallowconn AND datname <> 'template0'
+    UNION ALL SELECT 'the state of a standby' WHERE pg_is_in_recovery()
+    UNION ALL SELECT 'the extension ' || name FROM unnest(ARRAY['timescaledb', 'citus']) name
+      WHERE current_setting('shared_preload_libraries') ~ name
+  )
+) FROM pg_database template WHERE datname = 'template0'`;

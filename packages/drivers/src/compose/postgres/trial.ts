@@ -1,0 +1,103 @@
+// The upgrade's part in a deployment's trial. Unlike the rest of a trial, it is never left out.
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ReleaseProgress, StateContract } from '@idunn/release';
+import { stateOf } from '../../state/backups/stores.ts';
+import { copyProjectData } from '../data/copy.ts';
+import { seconds } from '../data/project-copy.ts';
+import { dataDirectory } from '../names.ts';
+import { yielding } from '../trial/attempt.ts';
+import { clearCopy, type IsolatedCopy } from '../trial/copy.ts';
+import { findUpgrades, type UpgradeSearch } from './find.ts';
+import { describeUpgrade } from './judge.ts';
+import { type UpgradeOrders, upgradeData } from './upgrade.ts';
+
+/** `null` if no database needs an upgrade. Refused if one does, and the operator has not asked for it. */
+export async function upgradeTrialFor(
+  copy: IsolatedCopy,
+  { plan, newState, upgradeDatabase }: StateChange,
+  { old, next, progress }: Pick<UpgradeSearch, 'old' | 'next'> & { readonly progress: ReleaseProgress },
+  signal: AbortSignal,
+): Promise<Outcome<UpgradeTrial | null>> {
+  const [state, leavesData] = [stateOf(plan), newState === true && upgradeDatabase !== true];
+  const found = await findUpgrades(copy.context, { data: dataDirectory(state), old, next, leavesData }, signal);
+  if (!found.ok) return found;
+  const upgrades = found.value;
+  if (old === null || upgrades.length === 0) return ok(null);
+  if (upgradeDatabase) return ok(new UpgradeTrial(copy, { old, next, upgrades }, state, progress));
+  const reason = `This version takes ${upgrades.map(describeUpgrade).join(' and ')}, which cannot read the old files.`;
+  const remedy =
+    'Idunn can dump the data and load it into the new version. It tries that on a copy, takes a snapshot, and stops ' +
+    `every container meanwhile. Run idunn up ${plan.target} --upgrade-database`;
+  return refused(refusal('compose-database-older', reason, { remedy }));
+}
+
+export class UpgradeTrial {
+  readonly #copy: IsolatedCopy;
+  readonly #orders: UpgradeOrders;
+  readonly #state: StateContract;
+  readonly #progress: ReleaseProgress;
+  /** `null` until the upgrade has worked on the copy. */
+  #tookMs: number | null = null;
+
+  constructor(copy: IsolatedCopy, orders: UpgradeOrders, state: StateContract, progress: ReleaseProgress) {
+    this.#copy = copy;
+    this.#orders = orders;
+    this.#state = state;
+    this.#progress = progress;
+  }
+
+  /** The volumes whose data the upgrade carries over, even if the new version does not mount them. */
+  get sources(): readonly string[] {
+    return this.#orders.upgrades.map(({ from }) => from.mount);
+  }
+
+  /** Upgrades a fresh copy. */
+  async run(signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { context } = this.#copy;
+    const text = `upgrading ${this.#orders.upgrades.map(describeUpgrade).join(' and ')} on the copy`;
+    this.#progress({ step: 'trial', text });
+    const beganMs = context.clock.monotonicMs();
+    const upgraded = await upgradeData(context, this.#orders, signal);
+    if (upgraded.ok) this.#tookMs = Math.ceil(context.clock.monotonicMs() - beganMs);
+    return upgraded;
+  }
+
+  /** Adds the upgrade to a trial's findings. If the whole project did not fit, the upgrade is now tried alone. */
+  async complete(rehearsal: MigrationRehearsal, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>> {
+    const alone = this.#tookMs === null ? await this.#runAlone(signal) : null;
+    if (alone?.ok === false) return alone;
+    const [{ database, programMs = 0 }, { upgrades, next }, tookMs] = [rehearsal, this.#orders, this.#tookMs];
+    if (database?.containers === undefined || tookMs === null) throw new TypeError('the upgrade has been tried');
+    const expectedGapMs = rehearsal.expectedGapMs + tookMs;
+    this.#progress({ step: 'upgrade', text: `${next.target} will pause for about ${seconds(expectedGapMs)}` });
+    const versions = upgrades.map(({ service, from, to }) => ({ service, from: from.major, to: to.major }));
+    return ok({
+      ...rehearsal,
+      expectedGapMs,
+      programMs: programMs + tookMs,
+      database: {
+        ...database,
+        migrationMs: tookMs,
+        changesState: true,
+        // So every container stops, and a failure restores the snapshot.
+        breaksOld: versions.map(({ service, to }) => `${service} cannot read the files of PostgreSQL ${to}`),
+        containers: { ...database.containers, upgrades: versions },
+      },
+    });
+  }
+
+  async #runAlone(outer: AbortSignal): Promise<Outcome<unknown>> {
+    const { context, placement } = this.#copy;
+    const request = { target: placement.target, state: this.#state, destination: placement.data };
+    const tried = await yielding<null>(this.#copy, this.#progress, outer, async (signal) => {
+      const cleared = await clearCopy(this.#copy);
+      const copied = cleared.ok ? await copyProjectData(context, { ...request, purpose: 'trial' }, signal) : cleared;
+      const upgraded = copied.ok ? await this.run(signal) : copied;
+      return upgraded.ok ? ok({ ok: true, value: null }) : upgraded;
+    });
+    if (!tried.ok || tried.value.ok) return tried;
+    const reason = `The upgrade could not be tried on a copy: ${tried.value.failure.because}.`;
+    return refused(refusal('migration-failed', reason, { remedy: 'Make room for that, and try again.' }));
+  }
+}

@@ -1,0 +1,44 @@
+// Runs a database's client or dump program in its own container, with the login of the container's variables.
+
+/** Prints the first of these variables that is set, directly or by its `_FILE`. So no login leaves the container. */
+const PRELUDE = `setting() {
+  for name; do
+    eval "value=\\$$name file=\\$\${name}_FILE"
+    if [ -n "$value" ]; then printf %s "$value"; return; fi
+    if [ -n "$file" ]; then cat "$file"; return; fi
+  done
+}
+mode=$1
+shift`;
+
+const POSTGRES = `${PRELUDE}
+user=$(setting POSTGRES_USER POSTGRESQL_USERNAME PGUSER)
+database=$(setting POSTGRES_DB POSTGRESQL_DATABASE PGDATABASE)
+password=$(setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD PGPASSWORD)
+export PGUSER="\${user:-postgres}" PGDATABASE="\${database:-\${user:-postgres}}" PGPASSWORD="$password"
+if [ "$mode" = dump ]; then exec pg_dump --no-password "$@"; fi
+if [ "$mode" = read ]; then export PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on"; fi
+exec psql --no-password --set=ON_ERROR_STOP=1 "$@"`;
+
+const MYSQL = `${PRELUDE}
+database=$(setting MARIADB_DATABASE MYSQL_DATABASE)
+user=root
+password=$(setting MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)
+if [ -z "$password" ] || [ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_PASSWORD" ]; then
+  user=$(setting MARIADB_USER MYSQL_USER)
+  password=$(setting MARIADB_PASSWORD MYSQL_PASSWORD)
+fi
+export MYSQL_PWD="$password"
+set -- --host=localhost --user="\${user:-root}" "$@"
+if [ "$mode" = dump ]; then
+  exec "$(command -v mariadb-dump || echo mysqldump)" --single-transaction --routines --events --no-tablespaces \\
+    "\${database:---all-databases}" "$@"
+fi
+if [ "$mode" = read ]; then set -- --init-command='SET SESSION TRANSACTION READ ONLY' "$@"; fi
+exec "$(command -v mariadb || echo mysql)" \${database:+"--database=$database"} "$@"`;
+
+export const clientCommand = (
+  kind: 'postgres' | 'mysql',
+  mode: 'read' | 'write' | 'dump',
+  args: readonly string[],
+): readonly string[] => ['sh', '-ec', kind === 'postgres' ? POSTGRES : MYSQL, 'sh', mode, ...args];

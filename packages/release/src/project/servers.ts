@@ -1,0 +1,75 @@
+// The containers of `idunn add`. A lone Dockerfile gets them, and the user of a compose file is shown them.
+import { SERVERS, type ServerProduct } from '@idunn/kernel';
+import type { ProjectFiles } from '../model/plan.ts';
+
+export type ProjectServer = NonNullable<ProjectFiles['servers']>[number];
+
+export interface ServerContainer {
+  readonly service: {
+    readonly image: string;
+    readonly restart: string;
+    readonly command?: readonly string[];
+    readonly environment: Readonly<Record<string, string>>;
+    readonly healthcheck: { readonly test: readonly string[]; readonly start_period: string };
+  };
+  readonly volume: { readonly source: string; readonly target: string };
+  /** The app's variables that lead to the server. */
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+/** The name of both the user and the database. */
+const APP = 'app';
+
+/** The project's variable that holds a server's password. */
+export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpperCase()}_PASSWORD`;
+
+/** The container is named as its kind. Both forms of the password are given as they must stand in a compose file. */
+export function serverContainer(server: ProjectServer, password: string, inUrl: string): ServerContainer {
+  const { kind, version, variables } = server;
+  const { store, port } = SERVERS[kind];
+  const { path, check, ...settings } = settingsOf(server, password);
+  const [user, database] = store === null ? ['default', '0'] : [APP, APP];
+  const scheme = store === 'postgres' ? 'postgresql' : (store ?? 'redis');
+  const url = `${scheme}://${store === null ? '' : user}:${inUrl}@${kind}:${port}/${database}`;
+  const login = { url, host: kind, port: String(port), user, password, database };
+  return {
+    service: {
+      image: `${kind === 'valkey' ? 'valkey/valkey' : kind}:${version}`,
+      restart: 'unless-stopped',
+      ...settings,
+      healthcheck: { test: ['CMD-SHELL', check], start_period: '5m0s' },
+    },
+    volume: { source: `${kind}-data`, target: path },
+    variables: Object.fromEntries(Object.entries(variables).map(([name, part]) => [name, login[part]])),
+  };
+}
+
+type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> & Record<'path' | 'check', string>;
+
+/** The checks use TCP, on which a server does not listen while it creates its database. */
+function settingsOf({ kind, version }: ProjectServer, password: string): Settings {
+  switch (kind) {
+    case 'postgres':
+      return {
+        path: Number.parseInt(version, 10) < 18 ? '/var/lib/postgresql/data' : '/var/lib/postgresql',
+        check: `pg_isready -h 127.0.0.1 -U ${APP}`,
+        environment: { POSTGRES_USER: APP, POSTGRES_PASSWORD: password },
+      };
+    case 'mysql':
+    case 'mariadb':
+      return {
+        path: '/var/lib/mysql',
+        check: `${kind === 'mysql' ? 'mysqladmin' : 'mariadb-admin'} ping -h 127.0.0.1`,
+        environment: { MYSQL_DATABASE: APP, MYSQL_USER: APP, MYSQL_PASSWORD: password, MYSQL_ROOT_PASSWORD: password },
+      };
+    case 'redis':
+    case 'valkey':
+      return {
+        path: '/data',
+        check: `${kind}-cli ping | grep -q PONG`,
+        // A backup holds only what is on the disk.
+        command: [`${kind}-server`, '--appendonly', 'yes', '--requirepass', password],
+        environment: { REDISCLI_AUTH: password },
+      };
+  }
+}
