@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
 import { clusterOf, databaseService, INIT_SQL, sql } from './lib/compose-postgres.ts';
 import { addProject, composeFleet, inEngine, type Project } from './lib/compose-project.ts';
@@ -24,13 +24,21 @@ async function refusalOf(project: Project, ...words: readonly string[]): Promise
   return (err + out).replaceAll(/\s+/g, ' ');
 }
 
-test('an upgrade to 18 leaves the whole old data or the whole new data', { skip }, async (t) => {
+/** PostgreSQL 14 runs, and the newest commit has 18. */
+async function beforeUpgrade(t: TestContext) {
   const fleet = await composeFleet(t);
   const daemon = await fleet.daemon();
   const project = await addProject(fleet, 'shop', { 'compose.yaml': composeFile('14'), 'init.sql': INIT_SQL });
   await project.firstUp();
-  const [before, containers] = [await clusterOf(project), await project.containers()];
-  const upgrade = ['up', 'shop', '--upgrade-database'];
+  await project.commit({ 'compose.yaml': composeFile('18-trixie', '/var/lib/postgresql') });
+  return { fleet, daemon, project, before: await clusterOf(project) };
+}
+
+const upgrade = ['up', 'shop', '--upgrade-database'];
+
+test('a failed upgrade leaves the whole old data', { skip }, async (t) => {
+  const { fleet, daemon, project, before } = await beforeUpgrade(t);
+  const containers = await project.containers();
 
   await t.test('the volume must move to where 18 keeps its data', async () => {
     await project.commit({ 'compose.yaml': composeFile('18-trixie') });
@@ -57,8 +65,12 @@ test('an upgrade to 18 leaves the whole old data or the whole new data', { skip 
     assert.deepEqual(await clusterOf(project), before);
     assert.equal((await inEngine(fleet, 'container')).length, 2);
   });
+});
 
-  await t.test('the next attempt works, and its snapshot is the way back', async () => {
+test('an upgrade to 18 moves the data within its volume', { skip }, async (t) => {
+  const { project, before } = await beforeUpgrade(t);
+
+  await t.test('its snapshot is the way back', async () => {
     const snapshot = /snapshot +(\/\S+)/.exec(await project.must(...upgrade))?.[1] ?? assert.fail();
     assert.deepEqual(await clusterOf(project), { ...before, major: 18 });
     assert.match(await refusalOf(project, 'rollback', 'shop'), /files of PostgreSQL 18.*restore shop --with-code/);
