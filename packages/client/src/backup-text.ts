@@ -1,4 +1,5 @@
 import type { BackupAnswer } from '@idunn/schemas';
+import { versionBeside } from '@idunn/schemas/traits';
 
 /** Follows a backup's commit. It is empty if that commit is known to have migrated the data last. */
 export function versionNote({
@@ -9,5 +10,5 @@ export function versionNote({
   if (afterFailure) return ' (left by its failed deployment)';
   const [last] = migratedBy;
   if (last === undefined) return ' (migrations unknown)';
-  return last === revision ? '' : ` (migrated by ${last.slice(0, 12)})`;
+  return last === revision ? '' : ` (migrated by ${versionBeside(last, revision)})`;
 }

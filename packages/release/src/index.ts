@@ -128,6 +128,7 @@ export {
   type Lineage,
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
+export { codeVersionOfPlan } from './plan/pinned-images.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, registryLogin, sourceOf, withCommandSecrets } from './plan/secrets.ts';
 export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';

@@ -100,6 +100,8 @@ const admitted = z
         }),
       ),
     ),
+    /** Only for a Compose project. Its data and its backups name their code as `REVISION+MARK`. */
+    imagesMark: z.exactOptional(z.string()),
     admittedAt: instant,
   })
   .nullable();

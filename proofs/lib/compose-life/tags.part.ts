@@ -1,4 +1,4 @@
-// Follows a tag under writes, while its publisher releases one good and one broken image.
+// Follows a tag under writes, while its publisher releases one good image and two broken ones.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -23,15 +23,17 @@ volumes:
   pages:
 `;
 
-const serving = (version: number): string => `
+const serving = (version: number, statusOfPage = 200): string => `
 const fs = require('fs');
 fs.appendFileSync('/data/records', '');
 process.on('SIGTERM', () => process.exit());
 require('http').createServer(async (request, response) => {
+  if (request.url === '/about') return response.writeHead(${statusOfPage}).end();
   if (request.url !== '/records') return response.end('${version}');
   if (request.method !== 'POST') return response.end(fs.readFileSync('/data/records'));
-  fs.appendFileSync('/data/records', Buffer.concat(await request.toArray()) + '\\n');
-  response.writeHead(201).end('{}');
+  const record = Buffer.concat(await request.toArray());
+  fs.appendFileSync('/data/records', record + '\\n');
+  response.writeHead(201).end(record);
 }).listen(80);`;
 
 const BROKEN = `require('fs').writeFileSync('/data/records', ''); console.error('Error: the records are gone'); process.exit(1);`;
@@ -86,6 +88,9 @@ export const part: Part = {
     const afterGood = await get('/');
     await publish(BROKEN);
     const broken = await night(2, 'failed');
+    await get('/about');
+    await publish(serving(3, 500));
+    const halfBroken = await night(3, '/about');
     const { out: status } = await wiki.idunn('status', 'wiki');
     run.note(status);
     await wiki.must('env', 'set', 'wiki', 'THEME=dark');
@@ -102,6 +107,7 @@ export const part: Part = {
           afterGood === '2' && good.includes('wiki:stable'),
         ),
         claim('the channel got the broken image’s own error', broken.includes('the records are gone')),
+        claim('an image that passes its health check and fails a real page was refused', halfBroken.includes('failed')),
         claim('status names the image that is held back', status.includes('held back: wiki:stable')),
         claim('a later change of a variable kept the good image', afterChange === '2'),
         claim('no request failed, and no write was lost', acked.length >= 20 && lost + failures.length === 0),

@@ -1,4 +1,4 @@
-import type { Outcome } from '@idunn/kernel';
+import type { Digest, Outcome } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { OwnerClaim } from './lease-port.ts';
 
@@ -19,7 +19,7 @@ export interface RestoreRequest {
 
 /** Which code the data in a backup belongs to. A database's dump says neither. */
 export interface BackupVersion {
-  /** The commit to deploy with the data. */
+  /** The code version to deploy with the data. */
   readonly revision?: string;
   /**
    * The commits whose migrations the data has had, newest first. Absent if that is unknown. Empty if it is only known
@@ -38,6 +38,8 @@ export interface VerifiedBackup extends BackupVersion {
   readonly epoch: number;
   /** The backup holds the files of a database server that was running during the copy. */
   readonly unverified?: true;
+  /** For each pulled service of a project, the `REPOSITORY@DIGEST` that ran on the data. */
+  readonly images?: Readonly<Record<string, string>>;
   /** Warnings about its databases. */
   readonly warnings?: readonly string[];
 }
@@ -55,6 +57,8 @@ export interface ReplaceRequest extends RestoreRequest {
   readonly askedAtMs: number;
   /** The version of the old state. Without it, that copy names the plan's commit. */
   readonly replaced?: BackupVersion;
+  /** The release that a project's old state belongs to. That copy names its images. */
+  readonly servedRelease?: Digest;
   /** The directory for that copy. Without it, the machine uses its own directory for the target. */
   readonly backupRoot?: string;
 }

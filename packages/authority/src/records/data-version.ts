@@ -4,6 +4,7 @@ import { epochSchema, momentSchema, nameSchema } from './fields.ts';
 /** The most commits in each list of a data version. */
 export const COMMITS_LIMIT = 32;
 
+/** For a Compose project, each commit in this record also has the mark of its images: see `codeVersionOf`. */
 const commits = z.array(nameSchema).max(COMMITS_LIMIT).readonly();
 
 const versionShape = {
@@ -26,6 +27,8 @@ const dataVersionSchema = z.strictObject({
     .strictObject({
       transaction: nameSchema,
       ...versionShape,
+      /** The pulled images of a project's backup, by service. */
+      images: z.record(z.string(), z.string()).exactOptional(),
       /** The transaction that deploys `revision` afterwards. */
       deployment: nameSchema.exactOptional(),
     })

@@ -30,6 +30,8 @@ export const deployableSchema = z.strictObject({
   release: digestSchema,
   build: digestSchema,
   revision: nameSchema,
+  /** Only for a Compose project: the `imagesMark` of its plan. */
+  imagesMark: nameSchema.exactOptional(),
 });
 export type Deployable = z.infer<typeof deployableSchema>;
 
@@ -71,7 +73,11 @@ export const deployableOf = (whole: Deployable): Deployable => ({
   release: whole.release,
   build: whole.build,
   revision: whole.revision,
+  ...imagesMarkOf(whole),
 });
+
+export const imagesMarkOf = (of: Pick<Deployable, 'imagesMark'> | null): Pick<Deployable, 'imagesMark'> =>
+  of?.imagesMark === undefined ? {} : { imagesMark: of.imagesMark };
 
 export const replicaOf = (
   subject: Deployable,

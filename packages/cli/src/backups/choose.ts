@@ -1,5 +1,6 @@
 import { type Answer, answered, type BackupAnswer, type Backups, declined } from '@idunn/client';
 import { versionNote } from '@idunn/client/words';
+import { codeVersionOf, commitOfVersion } from '@idunn/schemas/traits';
 import type { Context } from '../context.ts';
 import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
 import { printable, printLines } from '../render/print.ts';
@@ -7,7 +8,7 @@ import { table } from '../render/table.ts';
 
 export interface ChosenBackup {
   readonly path: string;
-  /** The commit that its data belongs to. */
+  /** The code version that its data belongs to. */
   readonly revision: string;
 }
 
@@ -70,14 +71,19 @@ export async function checkLiveFits(
 ): Promise<Answer<ChosenBackup>> {
   const { client, environment, json } = context;
   const status = await client.status(target);
-  const live = status.ok ? status.value.targets.find((one) => one.target === target)?.admitted?.revision : undefined;
+  const admitted = status.ok ? status.value.targets.find((one) => one.target === target)?.admitted : undefined;
+  const live = admitted ? codeVersionOf(admitted) : undefined;
   if (live === undefined || live === backup.revision) return answered(backup);
   const say = (text: string): void => void (json || printLines(environment.err, [text]));
   say(`Commit ${short(live)} serves now. Trying it on a copy of the backup…`);
   const tried = await client.tryBackup({ target, file: backup.path });
-  const remedy = `Add --with-code, which also deploys commit ${short(backup.revision)}.`;
+  const own =
+    commitOfVersion(backup.revision) === admitted?.revision
+      ? 'the backup’s images'
+      : `commit ${short(backup.revision)}`;
+  const remedy = `Add --with-code, which also deploys ${own}.`;
   if (!tried.ok || (tried.value.outcome !== 'failed' && tried.value.commit === live)) {
-    say(`The restored data lacks any later migration. --with-code would deploy commit ${short(backup.revision)} too.`);
+    say(`The restored data lacks any later migration. --with-code would deploy ${own} too.`);
     return answered(backup);
   }
   const { outcome, reason, commit } = tried.value;

@@ -23,7 +23,10 @@ export function withBackupSettings(
       const found = await keeper.find(request.fromService ?? request.plan.target, request.file, signal);
       return found.ok ? ok({ ...verified.value, revision: found.value.manifest.revision }) : verified;
     },
-    replace: (request, signal) => port.replace(located(request), signal),
+    async replace(request, signal) {
+      const servedRelease = request.replaced?.afterFailure ? undefined : await keeper.projectRelease(request.plan);
+      return port.replace(located({ ...request, ...(servedRelease && { servedRelease }) }), signal);
+    },
   });
   const migration = (port: MigrationPort): MigrationPort => ({
     rehearse: (change, ...rest) => port.rehearse(located(change), ...rest),

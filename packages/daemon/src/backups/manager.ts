@@ -12,7 +12,7 @@ import {
 import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases, snapshotNote } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan, StateContract } from '@idunn/release';
+import { codeVersionOf, commitOfVersion, type Plan, type StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../fleet/apps.ts';
@@ -83,7 +83,7 @@ export class BackupKeeper {
     if (!records) return undefined;
     const { revision } = backupVersionOf(records);
     const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
-    return releases.find((one) => one?.revision === revision)?.release;
+    return releases.find((one) => one !== null && codeVersionOf(one) === revision)?.release;
   }
 
   /** Whether the machine has an agent that is not connected now. */
@@ -144,7 +144,7 @@ export class BackupKeeper {
     const own = listed.value.backups.filter(
       ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
     );
-    if (own[0]?.manifest.revision === commit) return ok(own[0]);
+    if (own[0] && commitOfVersion(own[0].manifest.revision) === commit) return ok(own[0]);
     onTake();
     const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
     const taken = await this.#take(order, signal, settings, {

@@ -4,7 +4,7 @@ import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
 import type { BackupTrial, OpenedBackup } from '@idunn/client';
 import type { BackupFindings, BackupTrialRequest } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, withRehearsalTime } from '@idunn/release';
+import { codeVersionOf, codeVersionOfPlan, type Plan, withRehearsalTime } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';
@@ -44,13 +44,17 @@ export async function runTrial(
   }
   const first = await tryWith(plan, record && lastServed(record));
   if (!first.ok) return first;
-  let [findings, commit] = [first.value, plan.source.commit];
-  const named = record?.admissions?.find(({ revision }) => revision === findings.revision && revision !== commit);
+  let [findings, commit] = [first.value, codeVersionOfPlan(plan)];
+  const named = record?.admissions?.find(
+    (one) => codeVersionOf(one) === findings.revision && findings.revision !== commit,
+  );
   const older = findings.isUnfit && named && (await readServicePlan(context.store, named.plan));
   if (named && older && older.state && (await deps.hosts.on(plan.machine).release.installed(named.release)).ok) {
     const second = await tryWith(older, named);
-    const note = 'The live release does not run on this data. A restore needs the backup’s own commit too.';
-    if (second.ok) [findings, commit] = [{ ...second.value, notes: [note, ...second.value.notes] }, named.revision];
+    const own = named.revision === plan.source.commit ? 'images' : 'commit';
+    const note = `The live release does not run on this data. A restore needs the backup’s own ${own} too.`;
+    if (second.ok)
+      [findings, commit] = [{ ...second.value, notes: [note, ...second.value.notes] }, codeVersionOf(named)];
   }
   const { isUnfit: _, revision: __, ...found } = findings;
   const hasOffsite = order.file === undefined && isCovered(context.fleet.last.fleet, target);

@@ -7,7 +7,7 @@ import { TAGS_ACTOR, type TagsRecord } from './record.ts';
 const WORTH_RETRYING: ReadonlySet<string> = new Set(['image-unavailable', 'update-not-tried', 'phase-deadline']);
 const REASON_LIMIT = 500;
 
-type Update = TagsRecord['update'];
+type Images = Readonly<Record<string, string>>;
 
 /** A project that serves, and on which no command is running. */
 export interface IdleProject {
@@ -15,6 +15,8 @@ export interface IdleProject {
   readonly incarnation: string;
   readonly release: Digest;
   readonly revision: string;
+  /** The last release with other images, and the tags that it names. */
+  readonly previous?: { readonly release: Digest; readonly tags: readonly string[] };
 }
 
 export interface TagCheckDeps {
@@ -22,36 +24,56 @@ export interface TagCheckDeps {
   readonly ids: Ids;
   /** `null` if the project is down or busy. */
   idle(target: string): Promise<IdleProject | null>;
-  newerImages(target: string, release: Digest): Promise<Outcome<Readonly<Record<string, string>>>>;
+  newerImages(target: string, release: Digest): Promise<Outcome<Images>>;
   /** The code with which a transaction was refused. */
   refusalOf(transaction: string): Promise<string | undefined>;
   submit(command: Command): Promise<Outcome<{ readonly transaction: string }>>;
   save(record: TagsRecord): Promise<void>;
 }
 
-/** Asks the registries once, and submits an update if they have images that were never tried. */
-export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise<Outcome<Update | 'later'>> {
+/** Submits an update if the registries have images that were never tried. Returns the next record. */
+export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise<Outcome<TagsRecord | 'later'>> {
   const { target, update: last } = record;
   const before = await deps.idle(target);
   if (before === null) return ok('later');
   const newer = await deps.newerImages(target, before.release);
   if (!newer.ok) return newer;
+  const served = await servedImages(deps, record, before, newer.value);
   // During the pulls, an operator may have deployed, rolled back or taken the project down.
   const live = await deps.idle(target);
   if (live?.incarnation !== before.incarnation) return ok('later');
-  const images = newer.value;
+  const tags = Object.keys(newer.value).filter((tag) => served[tag] === newer.value[tag]);
+  const images = Object.fromEntries(Object.entries(newer.value).filter(([tag]) => !tags.includes(tag)));
+  const checked = { ...record, served, left: { incarnation: live.incarnation, tags } };
   // The last update stays on record, because somebody may still roll it back.
-  if (Object.keys(images).length === 0) return ok(last?.incarnation === live.incarnation ? null : last);
+  if (Object.keys(images).length === 0)
+    return ok({ ...checked, update: last?.incarnation === live.incarnation ? null : last });
 
   const same =
     last?.incarnation === live.incarnation && isDeepStrictEqual({ ...last.images }, { ...images }) ? last : null;
-  if (same?.transaction && !WORTH_RETRYING.has((await deps.refusalOf(same.transaction)) ?? '')) return ok(same);
+  if (same?.transaction && !WORTH_RETRYING.has((await deps.refusalOf(same.transaction)) ?? '')) return ok(checked);
   const operationId = same?.transaction === null ? same.operationId : risingId(deps.ids, deps.clock, 'op');
   const update = { incarnation: live.incarnation, images, operationId, transaction: null };
-  await deps.save({ ...record, update });
+  await deps.save({ ...checked, update });
   const reason = `a new image for ${Object.keys(images).join(', ')}`.slice(0, REASON_LIMIT);
   const asked = { kind: 'up', target, ref: live.revision, images, operationId, ifGeneration: live.generation } as const;
   const taken = await deps.submit({ ...asked, actor: TAGS_ACTOR, tenant: 'local', reason });
-  if (taken.ok) return ok({ ...update, transaction: taken.value.transaction });
+  if (taken.ok) return ok({ ...checked, update: { ...update, transaction: taken.value.transaction } });
   return taken.refusal.code === 'intake-uncertain' ? ok('later') : taken;
+}
+
+/** Adds to the record's images those of the last update, and those that an operator has deployed and left. */
+async function servedImages(
+  deps: TagCheckDeps,
+  { target, update, served }: TagsRecord,
+  { previous }: IdleProject,
+  newer: Images,
+): Promise<Images> {
+  const wentLive = update?.transaction && (await deps.refusalOf(update.transaction)) === undefined;
+  const known: Images = { ...served, ...(wentLive && update.images) };
+  const open = Object.entries(newer).filter(([tag, image]) => known[tag] !== image && previous?.tags.includes(tag));
+  if (previous === undefined || open.length === 0) return known;
+  // An image that is not new to the previous release is the one that it ran. Its other tags may be gone for good.
+  const since = await deps.newerImages(target, previous.release);
+  return since.ok ? { ...known, ...Object.fromEntries(open.filter(([tag]) => !(tag in since.value))) } : known;
 }

@@ -76,6 +76,28 @@ test('an update that is rolled back days later does not return', async () => {
   assert.equal(await lookAt(2 * DAY_MS), 1);
 });
 
+test('images that were live stay held back after a rollback past two updates, until their tag moves', async () => {
+  const { state, lookAt, status } = world();
+  await lookAt(0);
+  Object.assign(state, { incarnation: 'second', newest: 'wiki@3' });
+  await lookAt(DAY_MS);
+  state.incarnation = 'old';
+  assert.deepEqual([await lookAt(2 * DAY_MS), status()?.heldBack], [2, ['wiki']]);
+  state.incarnation = 'old with another variable';
+  assert.equal(await lookAt(3 * DAY_MS), 2);
+  state.newest = 'wiki@4';
+  assert.equal(await lookAt(4 * DAY_MS), 3);
+});
+
+test('an image that the operator has deployed and left is held back', async () => {
+  const previous = { release: 'sha256:left', tags: ['wiki'] } as const;
+  const { lookAt, status } = world({
+    idle: async () => ({ generation: 1, incarnation: 'old', release: 'sha256:live', revision: 'abc', previous }),
+    newerImages: async (_, release) => ok(release === previous.release ? {} : { wiki: 'wiki@2' }),
+  });
+  assert.deepEqual([await lookAt(0), status()?.heldBack], [0, ['wiki']]);
+});
+
 test('a registry that fails is reported once a day', async () => {
   const { failures, lookAt, status } = world({ newerImages: async () => refused(refusal('image-unavailable', 'No.')) });
   for (const afterMs of [0, 60_000, DAY_MS]) await lookAt(afterMs);

@@ -44,12 +44,13 @@ export class TagFollower {
   statusOf(target: string, liveIncarnation: string | undefined): FollowedTagsStatus | undefined {
     const at = this.#deps.timeOf(target);
     if (at === undefined) return undefined;
-    const { check = null, update = null } = this.#records.get(target) ?? {};
+    const { check = null, update = null, left } = this.#records.get(target) ?? {};
+    const failed = update?.transaction && update.incarnation === liveIncarnation ? Object.keys(update.images) : [];
     return {
       at,
       checkedAt: check && new Date(check.atMs).toISOString(),
       failure: check?.failure ?? null,
-      heldBack: update?.transaction && update.incarnation === liveIncarnation ? Object.keys(update.images) : [],
+      heldBack: left && left.incarnation === liveIncarnation ? [...failed, ...left.tags] : failed,
     };
   }
 
@@ -81,10 +82,10 @@ export class TagFollower {
     const record = this.#records.get(target) ?? { schema: 'idunn.followed-tags/v1', target, check: null, update: null };
     if (dueMs === null || dueMs === record.check?.dueMs || this.#isStopped || (await this.#isUpdating(nowMs))) return;
     const checked = await checkTags(deps, record);
-    const update = checked.ok ? checked.value : record.update;
-    if (update === 'later' || (this.#isStopped && !checked.ok)) return;
+    const next = checked.ok ? checked.value : record;
+    if (next === 'later' || (this.#isStopped && !checked.ok)) return;
     const failure = checked.ok ? null : checked.refusal.reason;
-    await deps.save({ ...record, update, check: { dueMs, atMs: deps.clock.wallMs(), failure } });
+    await deps.save({ ...next, check: { dueMs, atMs: deps.clock.wallMs(), failure } });
     if (!checked.ok) deps.onFailure(target, checked.refusal);
   }
 

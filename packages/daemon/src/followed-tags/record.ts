@@ -16,6 +16,10 @@ export const tagsSchema = z.strictObject({
       transaction: z.string().nullable(),
     })
     .nullable(),
+  /** For each tag, the last image that is known to have been live. Whoever left it does not want it back. */
+  served: z.record(z.string(), z.string()).exactOptional(),
+  /** The tags that the last check held back for that reason, and the incarnation that was live then. */
+  left: z.strictObject({ incarnation: z.string(), tags: z.array(z.string()) }).exactOptional(),
 });
 export type TagsRecord = z.infer<typeof tagsSchema>;
 

@@ -1,10 +1,12 @@
 import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
 import { ok, StoreFault } from '@idunn/kernel';
+import { projectOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Notify } from '../notify/compose.ts';
+import { readServicePlan } from '../records.ts';
 import type { IdleProject } from './check.ts';
 import { TagFollower, type TagFollowerDeps } from './follower.ts';
 import { keyOfTags, TAGS_KIND, tagsSchema } from './record.ts';
@@ -81,5 +83,10 @@ async function idleProject({ store }: DaemonContext, api: ApiParts, target: stri
   const record = held.value as unknown as TargetRecord;
   const live = onDuty(record);
   if (live === null || record.down !== undefined || record.queue.length > 0) return null;
-  return { generation: held.generation, incarnation: live.incarnation, release: live.release, revision: live.revision };
+  const { incarnation, release, revision, imagesMark } = live;
+  const other = record.admissions?.find((one) => one.imagesMark !== imagesMark);
+  const project = other && projectOf((await readServicePlan(store, other.plan))?.launch);
+  const previous = other &&
+    project && { release: other.release, tags: project.services.flatMap(({ image }) => image ?? []) };
+  return { generation: held.generation, incarnation, release, revision, ...(previous && { previous }) };
 }

@@ -1,5 +1,6 @@
 import { rollingBack, rollingBackWithData } from '@idunn/authority';
 import { type Outcome, ok, refused } from '@idunn/kernel';
+import { codeVersionOf } from '@idunn/release';
 import { takingVariables } from '../variables/rolled-back.ts';
 import { backupBefore, breakOf, mayBeMigrated, type OldVersionTrial, type WayBack } from './obstacles.ts';
 import type { Advice, NamedVersion, ServedVersion, Watch } from './record.ts';
@@ -13,8 +14,13 @@ const NEEDS_BUILD: ReadonlySet<string> = new Set([
 ]);
 
 /** Names a version so that it differs from the watched one. */
-export const versionText = ({ shown }: Watch, { revision }: NamedVersion): string =>
-  `commit ${revision.slice(0, 12)}${revision === shown.revision ? ' with its earlier settings' : ''}`;
+export function versionText({ shown, versions }: Watch, { release, revision }: NamedVersion): string {
+  const commit = `commit ${revision.slice(0, 12)}`;
+  if (revision !== shown.revision) return commit;
+  const since = versions.slice(0, versions.findLastIndex((one) => one.release === release) + 1);
+  const hasOtherImages = new Set(since.map(({ imagesMark }) => imagesMark)).size > 1;
+  return `${commit} with its earlier ${hasOtherImages ? 'images' : 'settings'}`;
+}
 
 const whereErrorsAre = ({ target }: Watch): string => `The errors are in idunn logs ${target}.`;
 
@@ -60,7 +66,9 @@ function commandToStart(watch: Watch, good: ServedVersion, way: WayBack): Outcom
 
 /** The same code and variables have worked before, so the data or a secret has changed. */
 function adviceForSameVersion(watch: Watch, good: ServedVersion, way: WayBack): Advice {
-  const ranOtherCode = watch.versions.some((one) => one.sinceMs > good.sinceMs && one.revision !== good.revision);
+  const ranOtherCode = watch.versions.some(
+    (one) => one.sinceMs > good.sinceMs && codeVersionOf(one) !== codeVersionOf(good),
+  );
   if (mayBeMigrated(way) && ranOtherCode) return adviceWithData(watch, good, backupBefore(way));
   return {
     text: `${whereErrorsAre(watch)} If you have changed a secret, set its old value again: no rollback does that.`,

@@ -1,5 +1,5 @@
 import { type Admission, admissionsOf, type TargetRecord } from '@idunn/authority';
-import { differsOnlyInDomains } from '@idunn/release';
+import { codeVersionOf, differsOnlyInDomains } from '@idunn/release';
 import { readPlans, readRecord } from '../records.ts';
 import { NO_FINDINGS, type ServedVersion, type Watch } from './record.ts';
 import { withNextVersion } from './versions.ts';
@@ -27,15 +27,16 @@ export async function versionsNow(
     const before = admissions[at + 1];
     if (before?.beforeMove) versions = [];
     if (versions.length > 0 && (await isOfDomains(store, admission, before))) continue;
-    const { transaction, release, revision, admittedAt } = admission;
+    const { transaction, release, revision, imagesMark, admittedAt } = admission;
+    const code = { revision, ...(imagesMark && { imagesMark }) };
     const tx = await readRecord(store, 'transaction', transaction);
     // The new version gets its first requests during the handover, a moment before its admission.
     const switchMs = (tx?.log.find(({ phase }) => phase === 'incumbent-fenced')?.at ?? admittedAt).wallMs;
-    const next = { transaction, release, revision, sinceMs: admittedAt.wallMs, verdict: 'unproven' } as const;
+    const next = { transaction, release, ...code, sinceMs: admittedAt.wallMs, verdict: 'unproven' } as const;
     // A restore with its code ends with an ordinary deployment. The versions that it skips no longer fit the data.
     const restoredMs = record.restoredAt?.wallMs ?? 0;
     const followsRestore = restoredMs > (versions[0]?.sinceMs ?? 0) && restoredMs <= admittedAt.wallMs;
-    const isEarlier = [...versions, ...admissions.slice(at + 1)].some((one) => one.revision === revision);
+    const isEarlier = [...versions, ...admissions.slice(at + 1)].map(codeVersionOf).includes(codeVersionOf(code));
     const isRollback = tx?.request.kind === 'rollback' || (followsRestore && isEarlier);
     versions = withNextVersion(versions, next, { switchMs, isRollback });
   }

@@ -25,6 +25,8 @@ export type NamedVersion = z.infer<typeof namedVersionSchema>;
 
 const servedVersionSchema = z.strictObject({
   ...namedVersionSchema.shape,
+  /** Only for a Compose project. */
+  imagesMark: z.string().exactOptional(),
   transaction: z.string(),
   /** From when until when it alone answered. The live version has no end. */
   sinceMs: z.number(),

@@ -1,5 +1,6 @@
 // Which of a service's recent versions were good. All lists have the latest version first.
 import { lastGoodVersion } from '@idunn/authority';
+import { codeVersionOf } from '@idunn/release';
 import { ErrorComparison } from './comparison.ts';
 import {
   countPages,
@@ -40,7 +41,7 @@ export function withNextVersion(
   // A person may roll back for a fault that gives no errors, so Idunn never returns to what they have left.
   const exact = versions.findIndex(({ release }) => release === next.release);
   // Under other domains, a rollback seals the old commit as a new release.
-  const returnsTo = exact === -1 ? versions.findIndex(({ revision }) => revision === next.revision) : exact;
+  const returnsTo = exact === -1 ? versions.map(codeVersionOf).indexOf(codeVersionOf(next)) : exact;
   const isLeft = (at: number): boolean => isRollback && (returnsTo === -1 || at < returnsTo);
   const ended = versions.map(
     (one, at): ServedVersion => ({ untilMs: switchMs, ...one, ...(isLeft(at) && { isLeft: true }) }),

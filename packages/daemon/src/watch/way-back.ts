@@ -1,6 +1,6 @@
 import { type Admission, currentVersion } from '@idunn/authority';
 import type { Digest, Refusal } from '@idunn/kernel';
-import { differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/release';
+import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { runsAlike } from '../api/restart.ts';
 import { readTargets } from '../api/status.ts';
@@ -52,7 +52,8 @@ export function wayBackReader(
   async function deployedSince(good: ServedVersion): Promise<DataStep[]> {
     const data = await readDataRecords(store, target);
     const restoredMs = data?.target.restoredAt?.wallMs ?? 0;
-    const hasOtherData = restoredMs > good.sinceMs && data?.dataVersion?.version.restore?.revision !== good.revision;
+    const hasOtherData =
+      restoredMs > good.sinceMs && data?.dataVersion?.version.restore?.revision !== codeVersionOf(good);
     const later = versions.filter(({ sinceMs }) => sinceMs > good.sinceMs).toReversed();
     const steps = later.map(async ({ transaction, sinceMs }): Promise<DataStep> => {
       const { kind, migration } = (await api.engine.transaction(transaction)) ?? {};
@@ -75,7 +76,7 @@ export function wayBackReader(
       isFrozen: (await readTargets(api, [target]))[0]?.freezes.length !== 0,
       hasState: live?.plan.state !== null,
       isSameVersion: live !== null && old !== null && isSameVersion(live.plan, old.plan),
-      lacksMigrations: data !== null && currentVersion(data).lacks.includes(good.revision),
+      lacksMigrations: data !== null && currentVersion(data).lacks.includes(codeVersionOf(good)),
       refusal: await refusalOf(good.release, document?.text ?? '', signal),
       // Idunn adds PATH for the languages that it installs.
       unset: variables.filter(({ name, setting }) => setting === null && name !== 'PATH').map(({ name }) => name),

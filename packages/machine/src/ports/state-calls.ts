@@ -139,13 +139,14 @@ const restoring = {
   keepsDatabase: z.boolean().exactOptional(),
   fromService: name.exactOptional(),
 };
+const images = z.record(text, text).exactOptional();
 const backup = { digest: text, stateSchema: text, epoch: count };
 
 export const restore: CallRows<RestorePort> = {
   verify: {
     args: z.tuple([object(restoring)]),
     answer: outcome(
-      object({ ...backup, ...version, takenAt: text, unverified: z.literal(true).exactOptional(), warnings }),
+      object({ ...backup, ...version, takenAt: text, unverified: z.literal(true).exactOptional(), warnings, images }),
     ),
     about: (asked) => ({ ...ofState(asked), launch: asked.plan.launch, backups: [asked.file] }),
     long: 'shared',
@@ -159,6 +160,7 @@ export const restore: CallRows<RestorePort> = {
         actor: text,
         askedAtMs: z.number(),
         replaced: object(version).exactOptional(),
+        servedRelease: digest.exactOptional(),
         backupRoot,
       }),
     ]),

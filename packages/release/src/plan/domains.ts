@@ -3,6 +3,7 @@ import { isAlwaysGiven, slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import { asThroughRoute } from './health.ts';
 import { compileRoute } from './route.ts';
@@ -65,13 +66,23 @@ function healthUnder({ health, route }: Plan, binding: Binding): Plan['health'] 
 
 /** Whether a rollback from one plan to the other would change nothing, because it keeps the domains and password. */
 export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | null): boolean {
-  if (!one || !other || one.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
+  if (!one || !other) return false;
+  if (projectOf(one.launch) !== null && differsOnlyInText(one, other)) return true;
+  if (one.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
   const variables = [one, other].flatMap(({ launch, route }) =>
     Object.entries(launch?.environment ?? {}).flatMap(([name, value]) =>
       route && 'literal' in value && followsDomains(name, value.literal, route) ? name : [],
     ),
   );
   return withoutDomains(one, variables) === withoutDomains(other, variables);
+}
+
+/** A project's `--follow-tags` changes the text of its binding, and nothing that runs. */
+function differsOnlyInText(one: AnyPlan, other: AnyPlan): boolean {
+  const { bindingDigest, source } = other;
+  if (one.bindingDigest === bindingDigest && one.source.selection === source.selection) return false;
+  const alike = { ...one, bindingDigest, source: { ...one.source, selection: source.selection } };
+  return digestJson(alike) === digestJson(other);
 }
 
 const withoutDomains = (plan: AnyPlan, variables: readonly string[]): Digest =>

@@ -1,15 +1,58 @@
-import { projectOf } from '../model/project.ts';
+import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
+import { codeVersionOf, commitOfVersion, markOfVersion, projectOf } from '../model/traits.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
 
+type Project = NonNullable<ReturnType<typeof projectOf>>;
+type Pins = Readonly<Record<string, string>>;
+
+const MARK_DIGITS = 12;
+
+export const codeVersionOfPlan = ({ source, launch }: AnyPlan): string =>
+  codeVersionOf({ revision: source.commit, imagesMark: projectOf(launch)?.imagesMark });
+
 /**
- * An update leaves the engine's tags alone, so its plan names the new images. Later plans keep them, or they would go
- * back to older images on newer data. `--no-cache` pulls every tag anew, and needs no pins.
+ * An update or a restore leaves the engine's tags alone, so its plan names the images. Later plans keep them, or they
+ * would run other images on the data. `--no-cache` pulls every tag anew, and needs no pins.
  */
 export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoices, served: AnyPlan | null): P {
   const project = projectOf(plan.launch);
-  if (project === null || choices.clearCache !== undefined) return plan;
-  const pinnedImages = { ...(served && projectOf(served.launch)?.pinnedImages), ...choices.images };
-  if (Object.keys(pinnedImages).length === 0) return plan;
-  return { ...plan, launch: { ...plan.launch, manager: { ...project, pinnedImages } } };
+  if (project === null) return plan;
+  const { commit } = plan.source;
+  const before = choices.clearCache === undefined ? projectOf(served?.launch) : null;
+  const restored = choices.restored && commitOfVersion(choices.restored.version) === commit ? choices.restored : null;
+  const chosen = { ...(restored && byTag(project, restored.images)), ...choices.images };
+  const pinnedImages = { ...(before && keptPins(before, project)), ...chosen };
+  const stillFresh = served?.source.commit === commit ? (before?.freshPins ?? []) : [];
+  const freshPins = [...new Set([...stillFresh, ...Object.keys(chosen)])];
+  const pinned = Object.keys(pinnedImages).length === 0 ? project : { ...project, pinnedImages, freshPins };
+
+  // Restored images keep the mark that they had, though they may not have been pinned then.
+  const inherited = before !== null && sourcesOf(before) === sourcesOf(pinned) ? before.imagesMark : undefined;
+  const known = restored === null ? inherited : markOfVersion(restored.version);
+  // What follows the `+` only marks new values of secrets.
+  const clearedBy = choices.clearCache ?? served?.cacheClearedBy?.split('+')[0] ?? '';
+  const imagesMark = known ?? digestJson([sourcesOf(pinned), clearedBy]).slice(-MARK_DIGITS);
+  return { ...plan, launch: { ...plan.launch, manager: { ...pinned, imagesMark } } };
+}
+
+function byTag({ services }: Project, byService: Pins): Pins {
+  const pins = Object.entries(byService).flatMap(([service, digest]) => {
+    const tag = services.find(({ name }) => name === service)?.image;
+    return tag ? [[tag, digest] as const] : [];
+  });
+  return Object.fromEntries(pins);
+}
+
+/** A pin ends when its services get another tag. It outlasts a service that is only switched off. */
+function keptPins(before: Project, { services }: Project): Pins {
+  const isReplaced = (tag: string): boolean =>
+    services.every(({ image }) => image !== tag) &&
+    before.services.some((old) => old.image === tag && services.some(({ name }) => name === old.name));
+  return Object.fromEntries(Object.entries(before.pinnedImages ?? {}).filter(([tag]) => !isReplaced(tag)));
+}
+
+function sourcesOf({ services, pinnedImages = {} }: Project): string {
+  const pins = new Map(Object.entries(pinnedImages));
+  return services.flatMap(({ image }) => (image === null ? [] : (pins.get(image) ?? image))).join(' ');
 }

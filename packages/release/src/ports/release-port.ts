@@ -38,6 +38,8 @@ export interface BuildChoices {
   readonly clearCache?: string;
   /** For each name of a project's image, the `REPOSITORY@DIGEST` to take. */
   readonly images?: Readonly<Record<string, string>>;
+  /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` that each service ran on it. */
+  readonly restored?: { readonly version: string; readonly images: Readonly<Record<string, string>> };
   readonly prebuilt?: readonly PrebuiltArtifact[];
   /** Pins the newest versions of the tools, also for later plans. */
   readonly updateTools?: true;

@@ -38,6 +38,8 @@ export interface RunRequest {
 export interface ProjectStep extends SourceHistory {
   readonly target: string;
   readonly launch: LaunchContract;
+  /** The release that served last. `isSameCode` is true if it has this build's code version. */
+  readonly served?: { readonly release: Digest; readonly pinnedTags: readonly string[]; readonly isSameCode: boolean };
 }
 
 export interface SourceHistory {

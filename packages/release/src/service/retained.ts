@@ -3,6 +3,7 @@ import { isFromGit } from '../binding/generated.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultsRefusal } from '../configuration/fault.ts';
 import { pinnedRef } from '../model/package.ts';
+import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { withCurrentDomains } from '../plan/domains.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
@@ -33,7 +34,7 @@ export async function checkRetained(
     const remedy = 'Install the version of Idunn that you want, and restart the daemon.';
     return refused(refusal('grant-withdrawn', `${target} is a part of Idunn itself.`, { remedy }));
   }
-  const rebuild = `idunn up ${target} --ref ${pinnedRef(plan)}`;
+  const rebuild = await howToRebuild(ports, plan);
   const place = placeOfBinding(ports, fleet, bound);
   if (!place.ok) return place;
   const installed = await place.value.installed(release);
@@ -63,6 +64,16 @@ export async function checkRetained(
     if (!contained.ok) return contained;
   }
   return accepted(place.value.other, { plan: current, fetchMs: 0 });
+}
+
+/** A new build of a project's commit takes today's images. Only a backup names the earlier ones. */
+async function howToRebuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<string> {
+  const { target, launch } = plan;
+  const command = `idunn up ${target} --ref ${pinnedRef(plan)}`;
+  const mark = projectOf(launch)?.imagesMark;
+  if (mark === undefined || mark === projectOf((await ports.served(target))?.plan.launch)?.imagesMark) return command;
+  const withData = `For the earlier images with their data, run: idunn restore ${target} --with-code`;
+  return `${command} ; that takes today’s image of each tag. ${withData}`;
 }
 
 /** The origin is contacted only if the binding's origin, ref or minimum revision has changed since the plan. */

@@ -1,6 +1,8 @@
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { PlannedStep, RunnerGrant } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { codeVersionOfPlan } from '../plan/pinned-images.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { ProjectStep, RunReport, SourceHistory } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -63,7 +65,7 @@ export async function runSteps(
         const history = step.dockerfile && historyOf(ports, plan, where);
         const ofTree = { changeOwner: files?.changeOwner, ownsTree, history };
         if (grant.kind === 'compose') {
-          const project = projectStep(ports, plan, where);
+          const project = await projectStep(ports, plan, where);
           return ports.runner.run({ ...request, cacheClearedBy, project }, signal, say);
         }
         const layers = step.dockerfile && (await layersRequest(ports.releases, plan));
@@ -111,10 +113,16 @@ function withStepOrigin(why: Refusal, { source }: AnyPlan, step: PlannedStep): R
   return { ...why, remedy: `The step’s command is in ${place}. ${why.remedy}` };
 }
 
-function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): ProjectStep {
+async function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): Promise<ProjectStep> {
   const { target, launch } = plan;
   if (launch === undefined) throw new TypeError('a project without a launch');
-  return { target, launch, ...historyOf(ports, plan, stage) };
+  const last = await ports.served(target);
+  const served = last && {
+    release: last.release,
+    pinnedTags: Object.keys(projectOf(last.plan.launch)?.pinnedImages ?? {}),
+    isSameCode: codeVersionOfPlan(last.plan) === codeVersionOfPlan(plan),
+  };
+  return { target, launch, ...(served && { served }), ...historyOf(ports, plan, stage) };
 }
 
 function historyOf(ports: StepsContext, { target, source }: AnyPlan, stage: StageId): SourceHistory {

@@ -52,8 +52,12 @@ export const compose = z.object({
   /** The container behind the service's route. With `port: null`, the image or the running container tells it. */
   website: z.object({ service: z.string(), port: z.int().nullable() }).nullable(),
   services: z.array(projectService),
-  /** For each followed tag that was updated, the `REPOSITORY@DIGEST` that takes its place. */
+  /** For each tag that an update or a restore has set, the `REPOSITORY@DIGEST` that takes its place. */
   pinnedImages: z.exactOptional(z.record(z.string(), z.string())),
+  /** The tags that were pinned under this commit. Only their pins count against `pull_policy: always`. */
+  freshPins: z.exactOptional(z.array(z.string())),
+  /** Changes with the names of the images, with their pins and with `--no-cache`. */
+  imagesMark: z.exactOptional(z.string()),
   /** The published TCP ports, without the website's. */
   ports: z.array(publishedPort),
   /** One sentence for each way in which Idunn runs the project otherwise than it is written. */

@@ -84,3 +84,5 @@ export const projectOf = (
 
 /** The path of the artifact that holds a built image's layers. */
 export const IMAGE_LAYERS_PATH = '.idunn-layers';
+
+export { codeVersionOf, commitOfVersion, markOfVersion, versionBeside } from './code-version.ts';

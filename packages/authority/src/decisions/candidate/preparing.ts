@@ -5,13 +5,14 @@ import {
   awaitsCarriedBuild,
   type BuildChoices,
   type Planned,
+  projectOf,
   traitsOf,
   whyIncomplete,
   withRehearsalTime,
 } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { fencedMigration } from '../../records/migration.ts';
-import { type Deployable, deployableOf } from '../../records/replica.ts';
+import { type Deployable, deployableOf, imagesMarkOf } from '../../records/replica.ts';
 import { type Admitted, lastServed, servedSite } from '../../records/target.ts';
 import { IF_LIVE, POSSIBLE_CAUSE, type StateOf, type TransactionRecord } from '../../records/transaction.ts';
 import { standsAsAdmitted } from '../checks/admitted.ts';
@@ -30,6 +31,7 @@ import { forecast, planMigration, rehearseMigration } from '../migration/prepari
 import { undoWarnings } from '../migration/undo-outlook.ts';
 import { suggestRestore } from '../migration/ways-back.ts';
 import { passFreeze } from '../operator/freeze.ts';
+import { restoredImages } from '../operator/restore-code.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
 import { asksForNewState, beginNewState } from '../state/steps.ts';
@@ -67,7 +69,7 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   yield* failOn(whyNotMoved(e));
-  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...choicesOf(tx) });
+  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...restoredImages(tx, e), ...choicesOf(tx) });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   yield* beginNewState(tx, e, plan);
@@ -292,7 +294,10 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   };
   const target = withCandidate(e.target, release.release, plan);
   return persist(
-    { ...state, subject: deployableOf({ ...release, plan: state.plan, incarnation }) },
+    {
+      ...state,
+      subject: deployableOf({ ...release, ...imagesMarkOf(projectOf(plan.launch)), plan: state.plan, incarnation }),
+    },
     { foreignMs: stepsMs, extra: [{ kind: 'incarnation', id: incarnation, value }], target, ...warnings },
   );
 }

@@ -17,8 +17,8 @@ function replayOf(
 ): EffectOf<'replay'> | 'new-data' | null {
   const { admitted } = e.target;
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
-  // A restart with changed settings is an `up` of the live commit.
-  if (request.ref === pinnedRef(planOf(e, admitted.plan))) return null;
+  // A restart with changed settings is an `up` of the live commit and images.
+  if (request.ref === pinnedRef(planOf(e, admitted.plan)) && subject.imagesMark === admitted.imagesMark) return null;
   if (planOf(e, subject.plan).route?.protocol !== 'http') return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
   const live = { plan: admitted.plan, release: admitted.release };

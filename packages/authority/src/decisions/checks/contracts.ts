@@ -1,9 +1,9 @@
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import { type ContractComparison, traitsOf } from '@idunn/release';
+import { type ContractComparison, codeVersionOf, traitsOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { currentVersion, isRestoredFor } from '../data-version/version.ts';
+import { currentVersion, isRestoredFor, servedCode } from '../data-version/version.ts';
 import { brokenByDatabase } from '../migration/ways-back.ts';
 import { repeatsRollback } from '../operator/restore-code.ts';
 import { deadlineMs, isPast, outOfTime } from '../steps/deadline.ts';
@@ -29,7 +29,7 @@ export function* passContracts(
   const breaks = breaksOf(tx, e, subject);
   if (breaks.length > 0 && !isOwnData(tx, e, subject)) {
     // A command carries one pair, so this one covers the documents too.
-    const pair = digestJson([subject.revision, breaks, compared?.pair ?? null]);
+    const pair = digestJson([codeVersionOf(subject), breaks, compared?.pair ?? null]);
     if (allowed === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
     const why = brokenByDatabase(tx, e.target, subject, breaks, pair);
     return yield fail(unfit === null ? why : { ...why, reason: `${why.reason} ${unfit.reason}` });
@@ -46,7 +46,7 @@ function breaksOf(
   e: DeployEvidence,
   subject: Deployable,
 ): readonly string[] {
-  const hasFailed = request.kind === 'rollback' && currentVersion(e).breaks === subject.revision;
+  const hasFailed = request.kind === 'rollback' && currentVersion(e).breaks === codeVersionOf(subject);
   return hasFailed && traitsOf(planOf(e, subject.plan).state).keepsUnchanged
     ? ['it failed on a copy, after the next version had changed the data']
     : (migration?.database?.breaksNew ?? []);
@@ -56,9 +56,10 @@ function breaksOf(
  * Whether the data is known to belong to this commit. A release that was first deployed on later data finds those
  * additions missing after a restore, though it never needed them.
  */
-function isOwnData(tx: TransactionRecord, e: DeployEvidence, { revision }: Deployable): boolean {
+function isOwnData(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
+  const revision = codeVersionOf(subject);
   const version = currentVersion(e);
-  const isLiveOnIt = version.revision === revision && lastServed(e.target)?.revision === revision;
+  const isLiveOnIt = version.revision === revision && servedCode(e.target) === revision;
   return (
     (isLiveOnIt && !version.lacks.includes(revision)) || isRestoredFor(version, revision) || repeatsRollback(tx, e)
   );

@@ -1,10 +1,18 @@
 import type { Refusal } from '@idunn/kernel';
-import { type Plan, pinnedRef } from '@idunn/release';
+import {
+  codeVersionOf,
+  codeVersionOfPlan,
+  commitOfVersion,
+  markOfVersion,
+  type Plan,
+  pinnedRef,
+  versionBeside,
+} from '@idunn/release';
 import type { DataVersion } from '../../records/data-version.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
-import { currentVersion, isBehindData, migratesInDeployment, needsDeployment } from './version.ts';
+import { currentVersion, isBehindData, migratesInDeployment, needsDeployment, servedCode } from './version.ts';
 
 export type DataAdvice = Pick<Refusal, 'reason' | 'remedy'>;
 
@@ -26,9 +34,14 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   if (revision === null || migratedBy.length === 0) {
     return { reason: `It is unknown whether the restored data has the migrations of ${liveCommit}.`, remedy: migrate };
   }
-  const belongs = `The restored data belongs to commit ${revision.slice(0, 12)}`;
-  const ownCode = commandToDeploy({ target, isPackage: live.package !== undefined }, revision);
-  if (!lacks.includes(source.commit)) {
+  const liveCode = codeVersionOfPlan(live);
+  const belongs = `The restored data belongs to commit ${versionBeside(revision, liveCode)}`;
+  // A deployment of the commit alone would keep the live images.
+  const ownCode =
+    markOfVersion(revision) === markOfVersion(liveCode)
+      ? commandToDeploy({ target, isPackage: live.package !== undefined }, revision)
+      : `idunn restore ${target} --with-code`;
+  if (!lacks.includes(liveCode)) {
     return { reason: `${belongs}, not to ${liveCommit}.`, remedy: `To deploy its own commit, run: ${ownCode}` };
   }
   return {
@@ -42,9 +55,11 @@ export function adviceIfBehind(service: AdvisedService, version: DataVersion, co
   const [later] = version.migratedBy;
   if (later === undefined || !isBehindData(version, commit)) return null;
   const name = `commit ${commit.slice(0, 12)}`;
+  const laterName = `commit ${versionBeside(later, commit)}`;
+  const forward = commandToDeploy(service, later) + forNewerImages(later, commit);
   return {
-    reason: `This backup is from after a rollback to ${name}, and keeps any migration of commit ${later.slice(0, 12)}.`,
-    remedy: `If ${name} fails on it, restore an earlier backup, or run: ${commandToDeploy(service, later)}`,
+    reason: `This backup is from after a rollback to ${name}, and keeps any migration of ${laterName}.`,
+    remedy: `If ${name} fails on it, restore an earlier backup, or run: ${forward}`,
   };
 }
 
@@ -58,13 +73,19 @@ export function suggestMigration(tx: TransactionRecord, e: DeployEvidence, decis
   if (!isBroken && why.code !== 'rehearsal-failed' && why.code !== 'migration-rehearsal-failed') return decision;
   const { lacks, migratedBy } = currentVersion(e);
   const plan = planOf(e, subject.plan);
-  if (migratedBy.length === 0 || !lacks.includes(subject.revision) || !migratesInDeployment(plan)) return decision;
-  const remedy = `That commit has not migrated the restored data. ${howToMigrate(plan)}`;
+  const code = codeVersionOf(subject);
+  if (migratedBy.length === 0 || !lacks.includes(code) || !migratesInDeployment(plan)) return decision;
+  const migrate = howToMigrate(plan) + forNewerImages(code, servedCode(e.target) ?? code);
+  const remedy = `That commit has not migrated the restored data. ${migrate}`;
   return { ...decision, state: { ...state, why: { ...why, remedy } } };
 }
 
 /** A registry finds a package by its tag or digest, and not by its commit. */
 const commandToDeploy = ({ target, isPackage }: AdvisedService, commit: string): string =>
-  isPackage ? `idunn rollback ${target} --to ${commit}` : `idunn up ${target} --ref ${commit}`;
+  isPackage ? `idunn rollback ${target} --to ${commit}` : `idunn up ${target} --ref ${commitOfVersion(commit)}`;
+
+/** A deployment keeps the live images, unless it pulls every tag anew. */
+const forNewerImages = (wanted: string, live: string): string =>
+  markOfVersion(wanted) === markOfVersion(live) ? '' : ' --no-cache';
 
 const howToMigrate = (plan: Plan): string => `To migrate it, run: idunn up ${plan.target} --ref ${pinnedRef(plan)}`;

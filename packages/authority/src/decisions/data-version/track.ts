@@ -1,6 +1,6 @@
 // Follows the version of a target's data through the decisions that change it.
 import { canonicalJson } from '@idunn/kernel';
-import { type Plan, projectOf } from '@idunn/release';
+import { codeVersionOf, codeVersionOfPlan, type Plan, projectOf } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
 import { breaksIncumbent } from '../../records/migration.ts';
@@ -15,6 +15,7 @@ import {
   currentVersion,
   migratesInDeployment,
   recordedVersion,
+  servedCode,
   UNKNOWN_VERSION,
   withMigrations,
 } from './version.ts';
@@ -44,8 +45,8 @@ function adviceAfter(
   if ((!isRestore && tx.request.kind !== 'rollback') || decision.cut?.transaction === tx.id) return null;
   const live = onDuty({ ...e.target, ...decision.target });
   const advice = live && adviceOn(version, planOf(e, live.plan));
-  const starting = decision.followedBy?.ref ?? live?.revision;
-  if (advice !== null || !isRestore || starting === undefined) return advice;
+  const starting = decision.followedBy ? version.revision : live && codeVersionOf(live);
+  if (advice !== null || !isRestore || starting === null) return advice;
   const served = lastServed(e.target);
   const isPackage = served !== null && e.plans[served.plan]?.package !== undefined;
   return adviceIfBehind({ target: tx.target, isPackage }, version, starting);
@@ -63,7 +64,9 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
   if (started !== null && started.document.activation !== onDuty(e.target)?.document.activation) {
     const plan = planOf(e, started.plan);
     if (plan.state === null) return UNKNOWN_VERSION;
-    const isDeployed = after.admitted?.transaction === tx.id || started.revision !== onDuty(e.target)?.revision;
+    const before = onDuty(e.target);
+    const isOtherCode = before === null || codeVersionOf(started) !== codeVersionOf(before);
+    const isDeployed = after.admitted?.transaction === tx.id || isOtherCode;
     if (isDeployed) return { ...afterDeployment(tx, currentVersion(e), plan), ...brokenBy(tx, e, plan) };
     if (tx.state.phase !== 'returning') return afterRestart(recorded, plan);
   }
@@ -83,9 +86,9 @@ function bringsOtherData({ id, request }: TransactionRecord, e: DeployEvidence, 
 }
 
 function candidateOf({ state }: TransactionRecord): string | undefined {
-  if (state.phase === 'returning') return state.candidate.subject.revision;
-  if (state.phase === 'aborting') return state.subject?.revision;
-  return 'passage' in state ? state.passage.successor.subject.revision : undefined;
+  if (state.phase === 'returning') return codeVersionOf(state.candidate.subject);
+  if (state.phase === 'aborting') return state.subject === null ? undefined : codeVersionOf(state.subject);
+  return 'passage' in state ? codeVersionOf(state.passage.successor.subject) : undefined;
 }
 
 /** Whether the migration's programs have succeeded on the live data, and no backup has undone that. */
@@ -98,7 +101,7 @@ function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
   // An older Idunn may have recorded the intent.
   const restore = before.restore?.transaction === tx.id ? before.restore : undefined;
   const { revision, migratedBy } = restore ?? UNKNOWN_VERSION;
-  const live = lastServed(e.target)?.revision;
+  const live = servedCode(e.target);
   const listed = [...before.lacks, ...before.migratedBy];
   const commits = live === undefined || listed.includes(live) ? listed : [live, ...listed];
   const shared = commits.findIndex((one) => migratedBy.includes(one));
@@ -110,7 +113,7 @@ function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
 
 /** A rollback migrates nothing. So restored data does not come to belong to a commit whose migrations it lacks. */
 function afterDeployment({ request, migration }: TransactionRecord, version: DataVersion, plan: Plan): DataVersion {
-  const { commit } = plan.source;
+  const commit = codeVersionOfPlan(plan);
   const hasSteps = migration !== undefined && (migration.migrations.length > 0 || migration.commandSkipped === true);
   const hasMigrated = request.kind === 'up' && (hasSteps || plan.transition?.everyRelease === undefined);
   if (migration?.kind === 'fresh-root') return { ...withMigrations(UNKNOWN_VERSION, commit), revision: commit };
@@ -120,14 +123,16 @@ function afterDeployment({ request, migration }: TransactionRecord, version: Dat
 }
 
 /** The commit that served until this deployment, if it failed on the migrated copy. */
-function brokenBy({ migration }: TransactionRecord, e: DeployEvidence, { source }: Plan): Pick<DataVersion, 'breaks'> {
-  const old = lastServed(e.target)?.revision;
-  return migration && breaksIncumbent(migration) && old !== undefined && old !== source.commit ? { breaks: old } : {};
+function brokenBy({ migration }: TransactionRecord, e: DeployEvidence, plan: Plan): Pick<DataVersion, 'breaks'> {
+  const old = servedCode(e.target);
+  return migration && breaksIncumbent(migration) && old !== undefined && old !== codeVersionOfPlan(plan)
+    ? { breaks: old }
+    : {};
 }
 
 /** A start on restored data changes its version only if the build migrates when it starts. */
 function afterRestart(version: DataVersion, plan: Plan): DataVersion {
-  const { commit } = plan.source;
+  const commit = codeVersionOfPlan(plan);
   if (!version.lacks.includes(commit)) return version;
   if (!migratesInDeployment(plan)) return { ...withMigrations(version, commit), revision: commit };
   // A project that declares no one-off container may migrate at its start, or in a container that a restart skips.

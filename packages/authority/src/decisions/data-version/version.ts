@@ -1,6 +1,6 @@
 // Reads the version of a target's data.
 import { canonicalJson } from '@idunn/kernel';
-import { type Plan, traitsOf } from '@idunn/release';
+import { codeVersionOf, codeVersionOfPlan, type Plan, traitsOf } from '@idunn/release';
 import type { BackupVersion } from '../../ports/restore-port.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';
@@ -19,6 +19,12 @@ export const asOf = (target: TargetRecord): DataVersionRecord['asOf'] => ({
   restoredAt: target.restoredAt ?? null,
   stamp: target.state?.stamp ?? null,
 });
+
+/** The code version of the build that served last. */
+export function servedCode(target: TargetRecord): string | undefined {
+  const last = lastServed(target);
+  return last === null ? undefined : codeVersionOf(last);
+}
 
 /** The version as recorded, without an unfinished migration. It is unknown if the record is missing or stale (I10). */
 export const recordedVersion = ({ target, dataVersion }: DataRecords): DataVersion =>
@@ -52,7 +58,7 @@ export function withMigrations(version: DataVersion, commit: string): DataVersio
 /** What a backup of the data says. Without a known version, it names only the commit that served last. */
 export function backupVersionOf(records: DataRecords): BackupVersion {
   const { revision: known, migratedBy, lacks } = currentVersion(records);
-  const revision = known ?? lastServed(records.target)?.revision;
+  const revision = known ?? servedCode(records.target);
   const isUndeployed = revision === undefined || lacks.includes(revision);
   return {
     ...(revision !== undefined && { revision }),
@@ -71,7 +77,7 @@ export const migratesInDeployment = ({ state, transition }: Plan): boolean =>
 
 /** Whether a restore has put data under this build that it has not been deployed on. */
 export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, plan: Plan): boolean {
-  const { commit } = plan.source;
+  const commit = codeVersionOfPlan(plan);
   if (lacks.includes(commit)) return migratesInDeployment(plan);
   if (revision === null || revision === commit || migratedBy[0] === commit) return false;
   return migratesInDeployment(plan) || migratedBy.includes(commit);

@@ -1,6 +1,6 @@
 // With the trait `keepsUnchanged`, processes belong to the target, and may outlast the activation that started them.
 
-import { type Plan, traitsOf } from '@idunn/release';
+import { codeVersionOfPlan, type Plan, traitsOf } from '@idunn/release';
 import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -37,7 +37,9 @@ export function oneOffsOf({ tx, e, kind, plan }: HandoverContext): {
 } {
   if (kind !== 'deployment' || !keepsUnchanged(plan)) return {};
   if ((fencedMigration(tx)?.migrations.length ?? 0) > 0) return { runsOneOffs: true };
-  return tx.request.kind === 'up' && isBehindData(recordedVersion(e), plan.source.commit) ? { isBehindData: true } : {};
+  return tx.request.kind === 'up' && isBehindData(recordedVersion(e), codeVersionOfPlan(plan))
+    ? { isBehindData: true }
+    : {};
 }
 
 /** Stops the processes that belong to no activation, and waits for the proof (I10). */

@@ -1,4 +1,5 @@
 import { refusal } from '@idunn/kernel';
+import { codeVersionOf } from '@idunn/release';
 import { breaksIncumbent, fencedMigration, type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
 import { passPermit } from '../checks/permit.ts';
@@ -118,7 +119,7 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const cut: OpenCut = { ...first, ...once, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
   const next = { ...migration, step, backup, digest, ...(earlier && { earlier }) } as const;
   const broken = breaksIncumbent(migration) && earlier === undefined ? lastServed(e.target) : null;
-  const target = broken && { target: { beforeBreak: { backup, revision: broken.revision } } };
+  const target = broken && { target: { beforeBreak: { backup, revision: codeVersionOf(broken) } } };
   return persist(h.state, {
     migration: next,
     cut,

@@ -1,5 +1,12 @@
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
+import {
+  codeVersionOf,
+  codeVersionOfPlan,
+  type Plan,
+  type StateContract,
+  serverStoreOf,
+  traitsOf,
+} from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { StateChange } from '../../ports/migration-port.ts';
 import type { DataVersion } from '../../records/data-version.ts';
@@ -49,7 +56,7 @@ export function* planMigration(
 export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, found: FoundState | null): boolean {
   if (isLive) return !needsDeployment(version, plan);
   const hasSameStores = found !== null && plan.state !== null && layoutOf(found.state) === layoutOf(plan.state);
-  return hasSameStores && isBehindData(version, plan.source.commit);
+  return hasSameStores && isBehindData(version, codeVersionOfPlan(plan));
 }
 
 /**
@@ -207,7 +214,7 @@ function flagsForProject(
   return {
     ...(asksForNewState(tx) && { newState: true }),
     ...(tx.request.kind === 'up' && tx.request.upgradeDatabase && { upgradeDatabase: true }),
-    ...(live !== null && isBehindData(currentVersion(e), live.revision) && { isIncumbentBehind: true }),
+    ...(live !== null && isBehindData(currentVersion(e), codeVersionOf(live)) && { isIncumbentBehind: true }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { Refusal } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
+import { codeVersionOf, traitsOf } from '@idunn/release';
 import { type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { backupVersionOf } from '../data-version/version.ts';
@@ -93,7 +93,7 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   const by = { id: tx.id, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
   const replaced = {
     ...backupVersionOf(e),
-    revision: handover.successor.subject.revision,
+    revision: codeVersionOf(handover.successor.subject),
     afterFailure: true,
   } as const;
   const request = { ...by, file, digest, epoch, stateSchema, over: null, replaced };

@@ -1,4 +1,5 @@
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import { codeVersionOf, versionBeside } from '@idunn/release';
 import { type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
@@ -55,7 +56,7 @@ const choosingBackup = (target: string): string => `idunn restore ${target} --wi
 /** Refuses a build that the later changes of its database would break. */
 export function brokenByDatabase(
   { request }: TransactionRecord,
-  { target, beforeBreak }: TargetRecord,
+  { target, beforeBreak, admitted }: TargetRecord,
   subject: Deployable,
   breaks: readonly string[],
   pair: Digest,
@@ -63,10 +64,11 @@ export function brokenByDatabase(
   const again =
     request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
   const back =
-    beforeBreak?.revision === subject.revision
+    beforeBreak?.revision === codeVersionOf(subject)
       ? rollingBackWithData(target, beforeBreak.backup, again)
       : choosingBackup(target);
-  const reason = `Commit ${subject.revision.slice(0, 12)} would fail on the current database: ${breaks.join('; ')}.`;
+  const commit = versionBeside(codeVersionOf(subject), codeVersionOf(admitted ?? subject));
+  const reason = `Commit ${commit} would fail on the current database: ${breaks.join('; ')}.`;
   const remedy =
     `To go back to the backup from before the change (idunn backup ${target} --list), and lose every write since, ` +
     `run: ${back} ; ` +
@@ -74,10 +76,16 @@ export function brokenByDatabase(
   return refusal('contract-breaking', reason, { detail: { pair }, remedy });
 }
 
+/** The last admission of the same code, unless that code is also the latest. */
+function earlierAdmission(record: TargetRecord, subject: Deployable): Deployable | undefined {
+  const admissions = admissionsOf(record);
+  const same = admissions.find((one) => codeVersionOf(one) === codeVersionOf(subject));
+  return same === admissions[0] ? undefined : same;
+}
+
 /** An earlier release that fails on a copy of today's data has probably been left behind by a later one's migration. */
-export function suggestRestore(why: Refusal, record: TargetRecord, { revision }: Deployable): Refusal {
-  const [latest, ...earlier] = admissionsOf(record);
-  const isEarlier = revision !== latest?.revision && earlier.some((one) => one.revision === revision);
+export function suggestRestore(why: Refusal, record: TargetRecord, subject: Deployable): Refusal {
+  const isEarlier = earlierAdmission(record, subject) !== undefined;
   if (!isEarlier || !['rehearsal-failed', 'migration-rehearsal-failed'].includes(why.code)) return why;
   const { target } = record;
   const remedy =
@@ -93,9 +101,7 @@ export function suggestRollback(
   subject: Deployable,
   migration: Migration,
 ): Refusal {
-  const { revision } = subject;
-  const [latest, ...earlier] = admissionsOf(record);
-  const retained = earlier.find((one) => one.revision === revision && revision !== latest?.revision);
+  const retained = earlierAdmission(record, subject);
   if (retained === undefined || why.code !== 'migration-failed' || migration.releaseCommand !== true)
     return suggestRestore(why, record, subject);
   const command = rollingBack(record.target, retained);

@@ -1,5 +1,6 @@
 // `idunn restore --with-code`: the restore ends with the target down, and with a deployment at the head of its queue.
 import { refusal } from '@idunn/kernel';
+import { type BuildChoices, codeVersionOf, codeVersionOfPlan, commitOfVersion } from '@idunn/release';
 import type { VerifiedBackup } from '../../ports/restore-port.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -16,7 +17,7 @@ import { retireReplicas, takenDown } from './taken-down.ts';
  */
 export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: VerifiedBackup): Fallible<string | null> {
   if (e.restoreCode === undefined) return null;
-  const { revision } = backup;
+  const revision = backup.revision && commitOfVersion(backup.revision);
   if (revision === undefined) {
     const remedy = 'Restore it without --with-code.';
     return yield fail(refusal('backup-not-accepted', 'The file does not say which commit it belongs to.', { remedy }));
@@ -39,13 +40,19 @@ export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: Ver
   if (earlier?.kind === 'plan' && earlier.ref !== revision && !isRunning(e, effect)) yield act(effect);
   const { plan } = yield* attempt(e, effect, { what: `the plan of ${commit}`, untilMs: null, failFast: true });
   yield* failOn(whySourceRevoked(e, plan));
+  const isMarked = backup.revision !== revision;
+  if (isMarked && backup.images === undefined && codeVersionOfPlan(plan) !== backup.revision) {
+    const reason = 'The backup belongs to other images, and does not say to which.';
+    const remedy = `Restore it without --with-code. To deploy its commit then: idunn up ${tx.target} --ref ${revision}`;
+    yield fail(refusal('backup-not-accepted', reason, { remedy }));
+  }
   return e.restoreCode.deployment;
 }
 
 /** Whether the restart after an ordinary restore starts the backup's commit, and that need not migrate. */
 function isLive(e: DeployEvidence, { revision, migratedBy, stateSchema }: VerifiedBackup): boolean {
   const current = onDuty(e.target);
-  if (current === null || current.revision !== revision || e.target.cut !== undefined) return false;
+  if (current === null || codeVersionOf(current) !== revision || e.target.cut !== undefined) return false;
   const plan = planOf(e, current.plan);
   if (migratedBy?.length === 0 && migratesInDeployment(plan)) return false;
   return plan.state?.accepts.includes(stateSchema) === true;
@@ -55,7 +62,16 @@ function isLive(e: DeployEvidence, { revision, migratedBy, stateSchema }: Verifi
 export function deploymentAfter(tx: TransactionRecord, e: DeployEvidence): Persist['followedBy'] {
   const { restore } = recordedVersion(e);
   if (restore?.transaction !== tx.id || restore.deployment === undefined || restore.revision === null) return undefined;
-  return { transaction: restore.deployment, ref: restore.revision };
+  return { transaction: restore.deployment, ref: commitOfVersion(restore.revision) };
+}
+
+/** Until a project has served on restored data, a deployment of the backup's commit takes the backup's images. */
+export function restoredImages(tx: TransactionRecord, e: DeployEvidence): { readonly choices?: BuildChoices } {
+  const { revision: version, images, deployment } = recordedVersion(e).restore ?? {};
+  const { down, restoredAt } = e.target;
+  const hasServed = onDuty(e.target) !== null || (down?.at.wallMs ?? 0) > (restoredAt?.wallMs ?? 0);
+  if (!version || images === undefined || (hasServed && deployment !== tx.id)) return {};
+  return { choices: { restored: { version, images } } };
 }
 
 /** Takes the target down in the restore's last write, so that the live build never starts on the restored data. */

@@ -83,6 +83,7 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
       transaction: tx.id,
       revision: backup.revision ?? null,
       migratedBy: backup.migratedBy?.slice(0, COMMITS_LIMIT) ?? [],
+      ...(backup.images && { images: backup.images }),
       ...(deployment !== null && { deployment }),
     },
     entered: [{ phase: 'stopping', note: `to restore the state of ${backup.takenAt}${doubt}` }],

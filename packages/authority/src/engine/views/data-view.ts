@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import { commitOfVersion, type Plan } from '@idunn/release';
 import { adviceOn } from '../../decisions/data-version/advice.ts';
 import { currentVersion, type DataRecords } from '../../decisions/data-version/version.ts';
 import type { TargetView } from '../api.ts';
@@ -14,7 +14,7 @@ export function dataView(records: DataRecords, plan: Plan): NonNullable<TargetVi
   return {
     revision: version.revision,
     migratedBy: version.migratedBy[0] ?? null,
-    ...(startWith && { startWith }),
+    ...(startWith && { startWith: commitOfVersion(startWith) }),
     ...(advice && { advice }),
   };
 }

@@ -23,6 +23,7 @@ import type { LeaseRows } from '../../ports/lease-port.ts';
 import type { RouteMember } from '../../ports/route-port.ts';
 import { sleepOf } from '../../ports/sleep-port.ts';
 import { migrationView } from '../../records/migration.ts';
+import { imagesMarkOf } from '../../records/replica.ts';
 import { type DesiredRecord, flipsOf, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
@@ -204,6 +205,7 @@ export async function targetView(
             release: admitted.release,
             build: admitted.build,
             revision: admitted.revision,
+            ...imagesMarkOf(admitted),
             activation: admitted.document.activation,
             ...(process?.kind === 'seen' ? processesOf(process.value) : { processes: [] }),
             ...companions,

@@ -72,12 +72,12 @@ function fromPlainCopy(
 }
 
 async function listSetAside({ deps }: ProjectStore, request: ReplaceRequest, aside: string): Promise<string> {
-  const { id, plan, epoch, stateSchema } = request;
+  const { id, plan, epoch, stateSchema, servedRelease: release } = request;
   const [state, about] = [stateOf(plan), aboutOld(request)];
   const directory = await deps.directoryOf(plan.target, request.backupRoot);
   const file = inParts(join(directory, fileNameOf(about)));
   if (isThere(file)) return file;
-  const facts = await factsOfCopy(deps.context, { state }, { notes: [], wasLive: false, frozenMs: 0 });
+  const facts = await factsOfCopy(deps.context, { state, release }, { notes: [], wasLive: false, frozenMs: 0 });
   const content = {
     stateId: state.stateId,
     stateSchema,

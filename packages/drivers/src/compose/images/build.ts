@@ -19,9 +19,10 @@ import {
 } from './builds.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, removeImage, runsAlike, tagImage } from './engine.ts';
-import { entryOf, type ImageEntry, type ImageList, registryDigest } from './list.ts';
+import { entryOf, type ImageEntry, type ImageList, readImageList, registryDigest } from './list.ts';
 import { builtName, heldName, repositoryOf } from './names.ts';
 import { obtainImage } from './pull.ts';
+import { imageSource } from './source.ts';
 import { contextsOf, readFacts, stagedPath, stagedSection, withDeclaredArgs } from './stage.ts';
 
 export interface ProjectBuild extends ImageWork {
@@ -50,7 +51,8 @@ async function pullOthers(
   builds: readonly ProjectImageBuild[],
   images: Images,
 ): Promise<Outcome<'done'>> {
-  const pinned = new Map(Object.entries(projectOf(work.project.launch)?.pinnedImages ?? {}));
+  const { served } = work.project;
+  const liveImages = served && (await readImageList(work.context, served.release));
   const obtained = new Map<string, ImageEntry>();
   const takeOver = projectOf(work.project.launch)?.takeOver;
   const awaited = work.clearsCache ? [] : await awaitedContainers(work.context, { target: work.target, takeOver });
@@ -58,15 +60,19 @@ async function pullOthers(
     const [name, platform, policy] = ['image', 'platform', 'pull_policy'].map((key) => textAt(definition, key));
     if (name === undefined || builds.some(({ services }) => services.includes(service))) continue;
     const old = await oldImage(work.context, awaited, { service, name });
-    const key = JSON.stringify([name, platform, policy, old?.Id]);
+    const source = imageSource(work.project, { name, platform, policy }, liveImages?.[service]);
+    const key = JSON.stringify([name, source, old?.Id]);
     let entry = obtained.get(key);
     if (entry === undefined) {
-      const source = (policy === 'always' ? undefined : pinned.get(name)) ?? name;
-      const image = old ? ok(old) : await obtainImage(work, { name: source, platform, policy }, work.clearsCache);
+      const image = old ? ok(old) : await obtainImage(work, source, work.clearsCache);
+      if (!image.ok && source.name !== name && image.refusal.code === 'image-unavailable') {
+        const newest = `If the registry has deleted it, add --no-cache to idunn up, which takes the newest ${name}.`;
+        return refused({ ...image.refusal, remedy: `${image.refusal.remedy} ${newest}` });
+      }
       if (!image.ok) return image;
       const held = await hold(work, image.value);
       if (!held.ok) return held;
-      const pulledAs = policy === 'never' ? null : registryDigest(source, image.value);
+      const pulledAs = policy === 'never' ? null : registryDigest(source.name, image.value);
       entry = entryOf(image.value, { name, pulledAs, ...(platform !== undefined && { platform }) });
     }
     obtained.set(key, entry);

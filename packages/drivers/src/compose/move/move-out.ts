@@ -83,7 +83,8 @@ async function writeFolder(
 /** A release's files are read-only, and a build needs the modes of a clone. */
 async function copySources(tree: string, folder: string): Promise<void> {
   if (await isLargerThan(tree, SOURCE_LIMIT_BYTES)) {
-    const text = 'The commit is too large for a backup. Clone it into source. backup.json names it as revision.\n';
+    const text =
+      'The commit is too large for a backup. Clone it into source. In backup.json, revision begins with it.\n';
     return writeFiles(folder, { [`${SOURCE}.txt`]: text });
   }
   const data = join(folder, 'draft');

@@ -103,6 +103,13 @@ export function recordedRows(rows: NonNullable<BackupManifest['rows']>): NonNull
   );
 }
 
+/** The images of a project's backup that a registry has, by service. Absent if the backup names no image at all. */
+export function pulledImages({ project }: BackupManifest): { readonly images?: Record<string, string> } {
+  const all = Object.entries(project?.images ?? {});
+  const pulled = all.flatMap(([service, { pulledAs }]) => (pulledAs === null ? [] : [[service, pulledAs] as const]));
+  return all.length === 0 ? {} : { images: Object.fromEntries(pulled) };
+}
+
 /** Whether no database in the backup had a problem. All warnings stored in a manifest concern databases. */
 export const hasSoundDatabases = ({ warnings, losses = [] }: BackupManifest): boolean =>
   warnings === undefined && !losses.some(({ kind }) => kind === 'damaged' || kind === 'unreadable');

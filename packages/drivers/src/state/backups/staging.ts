@@ -5,7 +5,7 @@ import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@i
 import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';
-import { type BackupManifest, migrationFacts } from './manifest.ts';
+import { type BackupManifest, migrationFacts, pulledImages } from './manifest.ts';
 import { whyImmovable } from './obstacles.ts';
 import { restoresOnly, stateOf } from './stores.ts';
 import type { BackupDeps } from './take.ts';
@@ -101,6 +101,7 @@ export class RestoreStaging {
       epoch,
       revision,
       ...migrationFacts(manifest),
+      ...pulledImages(manifest),
       ...(unverified && { unverified }),
       ...(warnings && { warnings }),
     });

@@ -1,5 +1,6 @@
 import type { BackupAnswer, BackupTrial } from '@idunn/client';
 import { backupLimits, bytes, unprotectedText, versionNote } from '@idunn/client/words';
+import { commitOfVersion } from '@idunn/schemas/traits';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } from '../../actions/task.tsx';
@@ -124,7 +125,7 @@ export default function Backups(props: TabProps) {
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
                 {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
-                <small className="second-line muted">{codeOf(one.revision) + versionNote(one)}</small>
+                <small className="second-line muted">{codeOf(commitOfVersion(one.revision)) + versionNote(one)}</small>
               </td>
               <td>{bytes(one.bytes)}</td>
               <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>

@@ -1,4 +1,5 @@
 import { commitText } from '@idunn/client/timeline';
+import { codeVersionOf } from '@idunn/schemas/traits';
 import { useRef, useState } from 'react';
 import { startTask } from '../../actions/task.tsx';
 import { FormDialog } from '../../components/form.tsx';
@@ -19,7 +20,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
   const left = parts.map((part) => part.target).filter((part) => !withParts || !offered.includes(part));
   const lacking = [...left, ...(project?.unprotected ?? [])];
   const [wantsCode, setWantsCode] = useState(first.withCode);
-  const isOtherCode = admitted?.revision !== revision;
+  const isOtherCode = admitted === null || codeVersionOf(admitted) !== revision;
   const request = { ...first, withCode: wantsCode && isOtherCode, withParts };
   const flags = [...(request.withCode ? ['--with-code'] : []), ...(withParts ? ['--with-parts'] : [])];
   // Whoever closes the dialog during the checks has withdrawn the request.

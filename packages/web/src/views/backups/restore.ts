@@ -1,6 +1,7 @@
 // The requests of `idunn restore`, with and without `--with-code` and `--with-parts`.
 import type { Answer, BackupAnswer, BackupTrial, TargetStatus } from '@idunn/client';
 import { commitText } from '@idunn/client/timeline';
+import { codeVersionOf } from '@idunn/schemas/traits';
 import { awaitTransaction, type ReportProgress, runCommand, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 
@@ -23,10 +24,10 @@ const declined = (reason: string, remedy: string): Answer<never> => ({
 export async function checkRestore({ status, backup, withCode }: Restore): Promise<Answer<unknown>> {
   const { target, admitted } = status;
   const chosen = { target, file: idOf(backup) };
-  const isOtherCode = !withCode && admitted !== null && admitted.revision !== backup.revision;
+  const isOtherCode = !withCode && admitted !== null && codeVersionOf(admitted) !== backup.revision;
   const tried = isOtherCode ? await post<BackupTrial>('/v1/backups/try', chosen) : null;
   if (tried?.ok === false && tried.refusal.code === 'daemon-unreachable') return tried;
-  return tried?.ok && (tried.value.outcome === 'failed' || tried.value.commit !== admitted?.revision)
+  return tried?.ok && (tried.value.outcome === 'failed' || tried.value.commit !== (admitted && codeVersionOf(admitted)))
     ? declined(`The live code does not run on this backup. ${tried.value.reason ?? ''}`, 'Go back to its code too.')
     : { ok: true, value: null };
 }
