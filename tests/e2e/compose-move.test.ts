@@ -80,6 +80,35 @@ test('C5: after a reboot in the middle of a take-over, only the new project runs
   assert.deepEqual(await old.states(), STOPPED);
 });
 
+test('C5: the old project keeps what it wrote after somebody started it while no daemon ran', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  // The new website never listens on the live data, so the reboot comes after the copy and before the first request.
+  const waits = 'command: sh -c "ip route | grep default && sleep 1d; httpd -f -h /www"';
+  const project = atPort(await addProject(fleet, 'guestbook', GUESTBOOK));
+  await using old = await runPlain(project, 'guestbook');
+  await project.commit({ 'compose.yaml': GUESTBOOK_COMPOSE.replace('build: ./web', `build: ./web\n    ${waits}`) });
+  const moving = project.idunn(...FIRST_UP, '--take-over', 'guestbook');
+  await until(
+    () => project.containers(),
+    ({ web }) => web?.state === 'running',
+    { limitMs: 180_000, againMs: 500 },
+  );
+  await rebootHost([fleet.runtime]);
+  await moving;
+  await old.compose('start');
+  await whenShown(project, 'one: ');
+  await sign(project, 'meanwhile');
+  await fleet.daemon();
+  await until(
+    () => old.states(),
+    (states) => states.join() === AS_BEFORE.join(),
+    { againMs: 500 },
+  );
+  assert.deepEqual(await project.containers(), {});
+  assert.equal(await shown(project), 'one: meanwhile');
+});
+
 const MOUNTING = `services:
   web:
     image: shop:latest

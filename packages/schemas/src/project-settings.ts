@@ -24,6 +24,7 @@ export const changeProjectRequest = z.strictObject({
   ...reasonShape,
   ...files,
   commit: commit.optional(),
+  profiles: words.optional(),
   /** `SERVICE:PORT`, or the service alone. */
   website: word.optional(),
   health: word.optional(),

@@ -53,6 +53,7 @@ export async function moveOut(project: Project): Promise<PlainProject & { readon
   await mkdir(top);
   execFileSync('tar', ['-xzpf', backup, '--numeric-owner'], { cwd: top });
   execFileSync('cp', ['-r', 'secrets/.', '.'], { cwd: plain.directory });
+  await plain.compose('create');
   await project.must('remove', project.name, '--confirm', project.name, '--no-backup', '--delete-state');
   await plain.compose('up', '--detach', '--wait');
   return { ...plain, backup };

@@ -31,7 +31,7 @@ export async function chooseOldProject(
   for (const one of found) {
     dialogue.say(
       `Docker Compose has a project with the same ${one.match} on the server: ${describe(one)}.`,
-      'Idunn can copy its data, try the copy, and then stop it. Its volumes stay as they are.',
+      'Idunn can copy its data, try the copy, and then stop it. Only host paths and external volumes are shared.',
     );
     // Many projects have services called web and db.
     const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', one.match === 'name');
@@ -56,7 +56,10 @@ export async function surveyWithTakeOver(
   if (!old.ok) return old;
   if (!early.ok && old.value === undefined) return survey;
   const dotEnv = await oldDotEnv(interview, old.value, besideProject(project, '.env'));
-  return dotEnv.ok ? withValues(dotEnv.value) : dotEnv;
+  if (!dotEnv.ok) return dotEnv;
+  const profiles = dotEnv.value?.get('COMPOSE_PROFILES')?.match(/[^\s,]+/g);
+  const chosen = profiles && (await interview.context.client.changeProject(interview.target, { profiles }));
+  return chosen?.ok === false ? chosen : withValues(dotEnv.value);
 }
 
 /** Writes the operator's choice into the draft, and answers what the server has of that project. */

@@ -61,6 +61,7 @@ export function changedText(
   if (request.commit !== undefined) set('source', 'minimum_revision', request.commit);
   if (website !== undefined) set('compose', 'website', website);
   if (request.followTags !== undefined) set('compose', 'follow_tags', request.followTags ?? undefined);
+  if (request.profiles !== undefined) set('compose', 'profiles', request.profiles);
   if (request.takeOver !== undefined) set('compose', 'take_over', request.takeOver ?? undefined);
   if (health !== undefined) set('compose', 'health', health);
   if (health !== undefined && (binding.compose?.health ?? binding.continuity.failed_after_ms) === undefined)

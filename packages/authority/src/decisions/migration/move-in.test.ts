@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
 import type { Migration } from '../../records/migration.ts';
+import { decideBy } from '../steps/steps.ts';
 import { written } from '../testing/follow.ts';
-import { FINDINGS, migrating, vacated } from '../testing/migration.ts';
+import { FINDINGS, MIGRATION, migrating, planWith, vacated } from '../testing/migration.ts';
+import { judgeUndo } from './undo-outlook.ts';
 
 const database = { ...FINDINGS, containers: { replaced: [], notes: [], hasOldSurvived: false, movesFrom: 'old' } };
 
@@ -19,4 +21,14 @@ test('C5: the old project returns only if no client can have written to the new 
   assert.equal(afterFailure({ served: true }, false), 'returning');
   assert.equal(afterFailure({ served: true }, true), 'operator-required');
   assert.equal(afterFailure({ served: true, step: 'proven' }, false), 'operator-required');
+});
+
+test('a take-over without a trial and without a way back needs --without-undo', () => {
+  const outlook = { obstacles: [refusal('migration-rehearsal-failed', 'Not tried.')], losses: [] };
+  const judged = (more: { readonly withoutUndo?: true }) => {
+    const tx = { ...migrating(), request: { kind: 'up', ref: null, ...more } } as const;
+    return decideBy(judgeUndo(tx, planWith([]), { ...MIGRATION, database, withoutBackup: true }, outlook));
+  };
+  assert.match(JSON.stringify(judged({})), /"failure".*--without-undo/);
+  assert.deepEqual(judged({ withoutUndo: true }), []);
 });

@@ -56,7 +56,9 @@ export function* undoMoveIn(h: HandoverContext, migration: Migration, why: Refus
   }
   if (plan.route !== null) yield* retryForever(e, { kind: 'remove-route', plan: subject.plan }, waiting);
   const { warnings } = yield* retryForever(e, effectOf(h, 'return'), waiting);
-  const result = warnings.join(' ') || `The old project ${movesFrom(migration)} is as it was, on its own data.`;
+  const shared = migration.step === 'migrated' ? (plan.state?.project?.unprotected ?? []) : [];
+  const except = shared.length === 0 ? '' : `, except for what the new version wrote to ${shared.join(', ')}`;
+  const result = warnings.join(' ') || `The old project ${movesFrom(migration)} is as it was${except}.`;
   const told = { ...why, reason: `${why.reason}\n${result}` };
   return { ...beginReturn(e, handover, told), migration: { ...migration, step: 'restored' } };
 }
@@ -69,7 +71,7 @@ function keepCandidate({ tx, state, handover }: HandoverContext, failed: Migrati
     'The new version is started again and again.';
   const remedy =
     `Correct the cause, and run idunn up ${tx.target}. To go back, and lose those writes, run ` +
-    `idunn remove ${tx.target}, and then docker compose up -d --force-recreate in the directory of ${from}.`;
+    `idunn remove ${tx.target} --delete-state, and then docker compose up -d --force-recreate for ${from}.`;
   const stuck = refusal(why.code, reason, { remedy, ...(why.detail !== undefined && { detail: why.detail }) });
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;
   return persist({ ...state, stuck }, { migration, result });

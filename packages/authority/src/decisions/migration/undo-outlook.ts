@@ -1,6 +1,6 @@
 import { type Plan, traitsOf } from '@idunn/release';
 import type { UndoOutlook } from '../../ports/migration-port.ts';
-import { fencedMigration, type Migration } from '../../records/migration.ts';
+import { fencedMigration, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -23,6 +23,10 @@ export function* judgeUndo(
   migration: Migration,
   outlook: UndoOutlook | undefined,
 ): Fallible<readonly string[]> {
+  const risk = `To accept that risk: idunn up ${target} --without-undo`;
+  const ofMove = movesFrom(migration) && outlook?.obstacles[0];
+  if (ofMove && request.kind === 'up' && !request.withoutUndo)
+    yield fail({ ...ofMove, remedy: `${ofMove.remedy} ${risk}` });
   if (outlook === undefined || !isUndone(migration)) return [];
   const { obstacles, losses, unchecked } = outlook;
   const [first] = obstacles;
@@ -31,7 +35,7 @@ export function* judgeUndo(
   // A rollback is the way out of a bad release, so it is never refused here.
   if (first !== undefined && transition?.requiresUndo && request.kind === 'up' && !request.withoutUndo) {
     const reason = `Idunn did not run the migration, because it could not undo a failure. ${reasons}`;
-    yield fail({ ...first, reason, remedy: `${remedies} To accept that risk: idunn up ${target} --without-undo` });
+    yield fail({ ...first, reason, remedy: `${remedies} ${risk}` });
   }
   const more = losses.length > NAMED_LOSSES ? [`${losses.length - NAMED_LOSSES} more`] : [];
   const lost = [...losses.slice(0, NAMED_LOSSES), ...more].join('; ');

@@ -4,6 +4,7 @@ import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } fr
 import { projectOf } from '@idunn/release';
 import { z } from 'zod';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
+import { whyOutdated } from '../move/way-back.ts';
 import { livePlacement, type ProjectPlacement } from '../names.ts';
 import type { StartOrders } from '../ports.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
@@ -87,6 +88,8 @@ export class ActivationOwner {
     const [{ signal }, feed] = [this.#ended, this.#feed];
     const project = await prepareProject(compose, this.#note, this.#placement, signal);
     if (!project.ok) return project;
+    const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
+    if (outdated !== null) return refused(outdated);
     const { hasFrontPageFailed: hasFailed } = await readLedger(this.#placement);
     const page = new FrontPage({ probe, clock: compose.clock }, health, { hasFailed, isDeployment });
     const orders: StartOrders = {

@@ -2,39 +2,64 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
-import { type ComposeModel, unescaped } from '../model.ts';
+import { inspectImage } from '../images/engine.ts';
+import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
 import { dotEnvOf } from '../read/config.ts';
+import { itemsOf } from '../read/grants/findings.ts';
 import { below } from '../run/storage.ts';
 import { inspect } from '../watch/engine.ts';
 import { layersOf, writtenPlaces } from '../watch/layer.ts';
-import { allContainers, type PlainContainer, plainProjectOf } from './plain-project.ts';
 import type { OldProject } from './sources.ts';
 
 const PLACES_SHOWN = 5;
 
-/** The variables that an old container had with another value. Pure. */
+/** Coolify and Docker's client add these to every container. */
+const INJECTED = /^(?:COOLIFY_|SERVICE_NAME_|SOURCE_COMMIT$|(?:https?|ftp|no|all)_proxy$)/i;
+
+/** The names of the old container's variables that the new one lacks, or has with another value. Pure. */
 export function changedVariables(
-  containers: readonly Pick<PlainContainer, 'service' | 'environment' | 'isOneOff'>[],
-  { services }: ComposeModel,
-): { readonly emptied: readonly string[]; readonly changed: readonly string[] } {
-  const [emptied, changed] = [new Set<string>(), new Set<string>()];
-  for (const { service, environment } of containers.filter(({ isOneOff }) => !isOneOff)) {
-    for (const [name, value] of Object.entries(services[service]?.environment ?? {})) {
-      const before = environment.find((line) => line.startsWith(`${name}=`))?.slice(name.length + 1);
-      if (before && before !== unescaped(value ?? '')) (value ? changed : emptied).add(`${name} of ${service}`);
-    }
-  }
-  return { emptied: [...emptied], changed: [...changed] };
+  old: { readonly environment: readonly string[]; readonly ofImage: readonly string[] },
+  { environment = {} }: ModelService,
+): readonly string[] {
+  return old.environment.flatMap((line) => {
+    const [name = '', before = ''] = line.split(/=(.*)/s);
+    const isGiven =
+      before !== '' && !old.ofImage.includes(line) && !INJECTED.test(name) && !name.startsWith('COMPOSE_');
+    return isGiven && before !== unescaped(environment[name] ?? '') ? name : [];
+  });
 }
 
-/** A project without a part of its data, or without its key, may well pass the trial. */
-export function whyIncomplete(old: OldProject, { target, written }: RunnableProject): Refusal | null {
+async function lostValues(
+  { engine }: ComposeContext,
+  old: OldProject,
+  model: ComposeModel,
+): Promise<readonly string[]> {
+  const lost = new Set<string>();
+  for (const { service, environment, image, isOneOff } of old.containers) {
+    const next = model.services[service];
+    if (isOneOff || next === undefined) continue;
+    const found = await inspectImage(engine, image.id);
+    // Without the old image, only the variables that the new file names can be told from the image's own.
+    const unnamed = environment.filter((line) => !Object.hasOwn(next.environment ?? {}, line.replace(/=.*/s, '')));
+    const ofImage = found.ok && found.value ? itemsOf(found.value.Config?.['Env']).map(String) : unnamed;
+    const names = changedVariables({ environment, ofImage }, next);
+    if (names.length > 0) lost.add(`the old value of ${names.join(' and ')} in ${service}`);
+  }
+  return [...lost];
+}
+
+/** A project without a part of its data, or with another key, may well pass the trial. */
+export async function whyIncomplete(
+  context: ComposeContext,
+  old: OldProject,
+  { target, written }: RunnableProject,
+): Promise<Refusal | null> {
   const ended = old.containers.filter((one) => one.isRunning && !one.isOneOff && !(one.service in written.services));
   const lacking = [
     ...new Set(ended.map(({ service }) => `the container ${service}`)),
     ...old.leftBehind,
-    ...changedVariables(old.containers, written).emptied.map((name) => `a value for ${name}`),
+    ...(await lostValues(context, old, written)),
   ];
   if (lacking.length === 0) return null;
   const reason = `The project ${old.name} has what ${target} would lack: ${lacking.join(', ')}.`;
@@ -48,12 +73,10 @@ export function whyIncomplete(old: OldProject, { target, written }: RunnableProj
 /** What the operator should know, and no reason to stop. */
 export async function differences(
   context: ComposeContext,
-  { name, containers, pairs, leftBehind }: OldProject,
-  { target, written, uploads, launch }: RunnableProject,
+  { containers, pairs, leftBehind, readers }: OldProject,
+  { target, uploads, launch }: RunnableProject,
 ): Promise<readonly string[]> {
   const warnings = leftBehind.length === 0 ? [] : [`Not taken over: ${leftBehind.join(', ')}.`];
-  const { changed } = changedVariables(containers, written);
-  if (changed.length > 0) warnings.push(`These variables had other values in ${name}: ${changed.join(', ')}.`);
   const dotEnv = dotEnvOf({ files: projectOf(launch)?.files ?? [] });
   if (!uploads.has(dotEnv) && pairs.some(({ path }) => below(path, `files/${dotEnv}`))) {
     warnings.push(`A container mounts the folder of ${dotEnv}. Unless it is an env_file, backups hold it in clear.`);
@@ -67,12 +90,6 @@ export async function differences(
         `without that. To get the files: docker cp ${id.slice(0, 12)}:${places[0]} .`,
     );
   }
-  const all = await allContainers(context);
-  for (const other of all.ok ? all.value : []) {
-    const used = other.Mounts?.find(({ Source }) => pairs.some(({ source }) => below(source, Source) !== null));
-    if (used === undefined || other.State !== 'running' || plainProjectOf(other) === name) continue;
-    const container = other.Names?.[0]?.slice(1) ?? other.Id;
-    warnings.push(`The container ${container} also mounts ${used.Name ?? used.Source}, and stays on the old data.`);
-  }
+  for (const reader of readers) warnings.push(`The container ${reader}, and stays on the old data.`);
   return warnings;
 }

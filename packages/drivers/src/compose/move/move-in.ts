@@ -3,25 +3,24 @@ import { rename } from 'node:fs/promises';
 import type { MoveInReport, MoveInRequest } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type Plan, projectOf, type StateContract } from '@idunn/release';
+import { projectOf, type StateContract } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
 import { makeDirectory } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
+import { freeBytesAt, SPARE_BYTES } from '../data/room.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { readLedger } from '../run/stored.ts';
 import { isEmptyData } from '../trial/written.ts';
-import { readMoveNote, stagingRoot, updateMoveNote } from './note.ts';
+import { stagingRoot, updateMoveNote } from './note.ts';
 import { restartOld, stopOld } from './old-containers.ts';
-import { plainContainers } from './plain-project.ts';
 import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
+import { mayHaveServed, whyOutdated } from './way-back.ts';
 
 /** By state root. A return waits for the copy that it undoes. */
 const turns = new Turns();
 const DONE: Outcome<MoveInReport> = ok({ warnings: [] });
-/** The grants that let no client reach a container, except through the router. */
-const ROUTED_GRANT = /^(?:root$|port:.*\d$|(?:host-path|external-volume|cap|device|security-opt|logging|build):)/;
 
 interface Move extends MoveInRequest {
   readonly context: ComposeContext;
@@ -43,7 +42,7 @@ export function moveIn(
   const move = { ...request, context, target: plan.target, from, state, data: dataDirectory(state), signal };
   return turns.take(state.root, async () => {
     if (step === 'return') return giveBack(move);
-    if (step === 'check') return ok({ warnings: [], mayHaveServed: await mayHaveServed(plan, move.data) });
+    if (step === 'check') return ok({ warnings: [], mayHaveServed: await mayHaveServed(plan, move) });
     // The old project is down meanwhile, so only an engine that is starting is worth a wait.
     const done = await (step === 'copy' ? finishCopy(move) : freePorts(move)).catch((error: unknown) =>
       refused(refusal('migration-failed', `${messageOf(error)}.`, { remedy: `Run idunn up ${plan.target} again.` })),
@@ -66,6 +65,8 @@ async function finishCopy(move: Move): Promise<Outcome<MoveInReport>> {
   if (!stopped.ok) return stopped;
   const copied = (await readLedger({ data })).movedFrom === from ? DONE : await copyIntoPlace(move);
   if (!copied.ok) return copied;
+  const outdated = await whyOutdated(context, move);
+  if (outdated !== null) return refused(outdated);
   await syncToDisk(state.root);
   await updateMoveNote(context, target, (note) => ({ ...note, movedFrom: from }));
   await removeTree(stagingRoot(state));
@@ -81,24 +82,10 @@ async function copyIntoPlace(move: Move): Promise<Outcome<MoveInReport>> {
   if (!old.ok) return old;
   const copied = await copyOldData({ context, old: old.value, project: project.value, root, signal });
   if (!copied.ok) return copied;
-  const after = await plainContainers(context, from);
-  if (!after.ok) return after;
-  const started = after.value.find(
-    (one) =>
-      one.isRunning || !old.value.containers.some(({ id, startedAt }) => id === one.id && startedAt === one.startedAt),
-  );
-  if (started !== undefined) throw new Error(`something started ${started.service} again during the copy`);
   if (!(await isEmptyData(data))) throw new Error(`${data} is no longer empty`);
   await removeTree(data);
   await rename(dataDirectory({ root }), data);
   return ok({ warnings: copied.value });
-}
-
-/** The router opens a project's other ports only after a complete start, which the ledger records first. */
-async function mayHaveServed({ route, launch }: Plan, data: string): Promise<boolean> {
-  const { movedFrom, hasFrontPageFailed } = await readLedger({ data });
-  const isRouted = route !== null && projectOf(launch)?.grants.every((grant) => ROUTED_GRANT.test(grant)) === true;
-  return movedFrom !== undefined && (!isRouted || hasFrontPageFailed !== null);
 }
 
 /** The copy is given up before the old project starts, so that no later deployment can run on it (C5). */
@@ -108,13 +95,13 @@ async function giveBack(move: Move): Promise<Outcome<MoveInReport>> {
     await removeTree(stagingRoot(state));
     await rename(data, stagingRoot(state));
   }
-  // A full disk may be why the take-over failed.
-  await removeTree(stagingRoot(state));
+  // The deletion takes long, so it comes first only if the old project needs the room.
+  if (freeBytesAt(state.root) < 2 * SPARE_BYTES) await removeTree(stagingRoot(state));
   await makeDirectory(data);
   await syncToDisk(state.root);
-  if (Object.keys((await readMoveNote(context, target)).containers).length === 0) return DONE;
   const failures = await restartOld(move);
   if (!failures.ok) return failures;
   await updateMoveNote(context, target, () => ({ containers: {} }));
+  await removeTree(stagingRoot(state));
   return ok({ warnings: failures.value });
 }

@@ -12,8 +12,10 @@ import { rehearseProject } from '../trial/rehearse.ts';
 import { isEmptyData } from '../trial/written.ts';
 import { differences, whyIncomplete } from './differences.ts';
 import { readMoveNote, stagingRoot } from './note.ts';
+import { plainContainers } from './plain-project.ts';
 import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
+import { servesOnlyByRouter } from './way-back.ts';
 
 /** `null` if the plan takes nothing over, or has done so. */
 export async function rehearseMoveIn(
@@ -25,9 +27,7 @@ export async function rehearseMoveIn(
   const [{ target, launch }, state] = [change.plan, stateOf(change.plan)];
   const [movesFrom, data] = [projectOf(launch)?.takeOver, dataDirectory(state)];
   if (movesFrom === undefined) return null;
-  // The note outlasts a loss of the data, and the ledger a move to another server.
-  const marks = await Promise.all([readMoveNote(context, target), readLedger({ data })]);
-  if (marks.some(({ movedFrom }) => movedFrom === movesFrom)) return null;
+  if (await hasMoved(context, change, movesFrom)) return null;
   if (change.incumbent !== undefined || !(await isEmptyData(data))) {
     const reason = `${target} has run before, and a take-over of ${movesFrom} would replace its data in ${data}.`;
     const remedy =
@@ -44,6 +44,14 @@ export async function rehearseMoveIn(
   return refused({ ...tried.refusal, reason: `${tried.refusal.reason}\nIdunn has not touched ${movesFrom}.` });
 }
 
+async function hasMoved(context: ComposeContext, { plan, incumbent }: StateChange, from: string): Promise<boolean> {
+  if ((await readMoveNote(context, plan.target)).movedFrom === from) return true;
+  if ((await readLedger({ data: dataDirectory(stateOf(plan)) })).movedFrom !== from) return false;
+  // Without the note, the data was restored on another server, or its service was removed. In the second case the
+  // old project may have run since.
+  return incumbent !== undefined || !(await plainContainers(context, from)).ok;
+}
+
 async function copyAndTry(
   context: ComposeContext,
   change: StateChange & { readonly movesFrom: string },
@@ -57,7 +65,7 @@ async function copyAndTry(
   if (!project.ok) return project;
   const old = await readOldProject(context, movesFrom, project.value);
   if (!old.ok) return old;
-  const why = change.newState ? null : whyIncomplete(old.value, project.value);
+  const why = change.newState ? null : await whyIncomplete(context, old.value, project.value);
   if (why !== null) return refused(why);
   progress?.({ step: 'trial', text: `copying the data of ${movesFrom}` });
   const copy = (stop: AbortSignal) =>
@@ -69,8 +77,13 @@ async function copyAndTry(
   if (!tried.ok) return tried;
   const { database, warnings = [] } = tried.value;
   if (database?.containers === undefined) throw new TypeError('the trial of a project names its containers');
+  const reason =
+    `The take-over could not be tried on a copy: ${database.untried}. Clients can reach ${target} past the router, ` +
+    `so Idunn could not start ${movesFrom} again after a failure. It has not touched that project.`;
+  const obstacles = [refusal('migration-rehearsal-failed', reason, { remedy: warnings.join(' ') })];
   return ok({
     ...tried.value,
+    ...(database.untried !== undefined && !servesOnlyByRouter(plan) && { undo: { obstacles, losses: [] } }),
     database: { ...database, containers: { ...database.containers, movesFrom } },
     warnings: [...warnings, ...(await differences(context, old.value, project.value))],
   });

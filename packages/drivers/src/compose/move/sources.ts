@@ -1,7 +1,7 @@
 // Finds the old project's data on the machine, and what of it the new project would leave behind.
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { isErrno, type Outcome, ok } from '@idunn/kernel';
+import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import { escaped } from '../model.ts';
@@ -10,9 +10,16 @@ import type { RunnableProject } from '../ports.ts';
 import type { WithEngine } from '../run/engine-api.ts';
 import { mountsInData } from '../run/mounts.ts';
 import { mapValues } from '../run/services.ts';
-import { deviceOf, pathsOf } from '../run/storage.ts';
+import { below, deviceOf, pathsOf } from '../run/storage.ts';
 import { type MountPair, type OldMount, pairMounts, type SharedMounts, unpaired } from './pairing.ts';
-import { allVolumes, directoryOf, type PlainContainer, plainContainers } from './plain-project.ts';
+import {
+  allContainers,
+  allVolumes,
+  directoryOf,
+  type PlainContainer,
+  plainContainers,
+  plainProjectOf,
+} from './plain-project.ts';
 
 export interface OldProject {
   readonly name: string;
@@ -20,6 +27,8 @@ export interface OldProject {
   readonly pairs: readonly MountPair[];
   /** The volumes and paths with data that the new project does not mount. */
   readonly leftBehind: readonly string[];
+  /** The running containers outside the project that read its data, each as `NAME also mounts PATH`. */
+  readonly readers: readonly string[];
 }
 
 type FoundMount = OldMount & { readonly isWritable: boolean };
@@ -46,7 +55,32 @@ export async function readOldProject(
     const what = mount.volume === null ? (mount.source ?? 'a deleted path') : `the volume ${mount.volume}`;
     leftBehind.add(`${what} (${mount.target} in ${mount.service})`);
   }
-  return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind] });
+  const readers = await outsideReaders(context, name, pairs);
+  if (!readers.ok) return readers;
+  return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind], readers: readers.value });
+}
+
+/** Refuses if a container that the take-over does not stop can write to the data. */
+async function outsideReaders(
+  context: WithEngine,
+  name: string,
+  pairs: readonly MountPair[],
+): Promise<Outcome<readonly string[]>> {
+  const all = await allContainers(context);
+  if (!all.ok) return all;
+  const readers: string[] = [];
+  for (const other of all.value.filter((one) => one.State === 'running' && plainProjectOf(one) !== name)) {
+    const container = other.Names?.[0]?.slice(1) ?? other.Id;
+    for (const { Name, Source, RW } of other.Mounts ?? []) {
+      if (!pairs.some(({ source }) => below(source, Source) !== null)) continue;
+      readers.push(`${container} also mounts ${Name ?? Source}`);
+      if (!RW) continue;
+      const reason = `The container ${readers.at(-1)}, and the copy would lack what it writes there.`;
+      const remedy = `Run docker stop ${container}. Or share the data: mount it as an external volume or a host path.`;
+      return refused(refusal('compose-drops-data', reason, { remedy }));
+    }
+  }
+  return ok(readers);
 }
 
 async function oldMounts(

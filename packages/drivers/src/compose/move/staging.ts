@@ -18,6 +18,7 @@ import type { MountPair } from './pairing.ts';
 import { directoryOf } from './plain-project.ts';
 import type { OldProject } from './sources.ts';
 import { adoptTrackedFiles } from './tracked-files.ts';
+import { startsOf } from './way-back.ts';
 
 const FILES_SHOWN = 10;
 
@@ -54,6 +55,7 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
     ...ledger,
     failing: ledger.failing ?? failing,
     movedFrom: old.name,
+    oldStarts: startsOf(old.containers),
   }));
   return ok([...warnings, ...(await adoptFiles(staging))]);
 }

@@ -54,6 +54,8 @@ const ledgerSchema = z.object({
   hasFrontPageFailed: z.boolean().nullable().default(null),
   /** The project of plain Compose from which the data was taken over. */
   movedFrom: z.string().optional(),
+  /** A digest of when its containers had last started, at the time of the copy. */
+  oldStarts: z.string().optional(),
 });
 
 /** What is known about a project's data. It lies in the data, so it is copied and restored with it. */

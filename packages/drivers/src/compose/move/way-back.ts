@@ -1,0 +1,42 @@
+// Whether the old project may start again, and whether the copy of its data is still current (C5).
+import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
+import { type Plan, projectOf } from '@idunn/release';
+import type { ProjectPlacement } from '../names.ts';
+import type { WithEngine } from '../run/engine-api.ts';
+import { readLedger } from '../run/stored.ts';
+import { type PlainContainer, plainContainers } from './plain-project.ts';
+
+/** The grants by which a client may reach a container past the router. */
+const UNROUTED_GRANT = /^(?:port:.*\/|host:network$|(?:external-network|network-driver|container):)/;
+
+type Data = Pick<ProjectPlacement, 'data'>;
+
+/** A project without a website finds its own work. */
+export const servesOnlyByRouter = ({ route, launch }: Plan): boolean =>
+  route !== null && projectOf(launch)?.grants.some((grant) => UNROUTED_GRANT.test(grant)) === false;
+
+/** The router opens a project's other ports only after a complete start, which the ledger records first. */
+export async function mayHaveServed(plan: Plan, data: Data): Promise<boolean> {
+  const { movedFrom, hasFrontPageFailed } = await readLedger(data);
+  return movedFrom !== undefined && (!servesOnlyByRouter(plan) || hasFrontPageFailed !== null);
+}
+
+/** Changes whenever one of the containers starts. */
+export const startsOf = (containers: readonly PlainContainer[]): Digest =>
+  digestJson(containers.map(({ id, startedAt }) => `${id} ${startedAt}`).toSorted());
+
+/** Until the first start on the copy, a person or a boot script may start the old project again, and it may write. */
+export async function whyOutdated(context: WithEngine, data: Data): Promise<Refusal | null> {
+  const { movedFrom, oldStarts, hasFrontPageFailed } = await readLedger(data);
+  if (movedFrom === undefined || hasFrontPageFailed !== null) return null;
+  const old = await plainContainers(context, movedFrom);
+  if (!old.ok) return old.refusal.code === 'compose-invalid' ? null : old.refusal;
+  if (startsOf(old.value) === oldStarts && !old.value.some(({ isRunning }) => isRunning)) return null;
+  return refusal(
+    'migration-failed',
+    `Something has started ${movedFrom} again, so the copy may lack its last writes.`,
+    {
+      remedy: 'Turn off what starts it, and repeat the take-over.',
+    },
+  );
+}
