@@ -60,11 +60,24 @@ function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: No
   return rows;
 }
 
+/** Whether the visitors of a Compose project wait for its start, and why. */
+function pauseRows({
+  database,
+  overlap,
+  expectedGapMs,
+}: NonNullable<TransactionAnswer['migration']>): [string, string][] {
+  if (overlap) return [['pause', 'none for the start: the old version serves until the new one is healthy']];
+  if (database?.unshared === undefined) return [];
+  const length = expectedGapMs === null ? 'as long as the start' : `about ${duration(expectedGapMs)}`;
+  return [['pause', `${length}, because ${database.unshared}`]];
+}
+
 /** What the rehearsal found on its copy of a database, as labelled lines. */
 export function findingRows(migration: NonNullable<TransactionAnswer['migration']>): [string, string][] {
   const { database, overlap, commandSkipped } = migration;
   if (database === undefined) return [];
-  if (database.containers !== undefined) return projectRows(database, database.containers);
+  if (database.containers !== undefined)
+    return [...projectRows(database, database.containers), ...pauseRows(migration)];
   const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
   const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];
   const stops: [string, string][] =

@@ -8,6 +8,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { docker, hostFile } from './compose-host.ts';
 import { type Fleet, makeFleet, type Ran, type Scope } from './fleet.ts';
+import { until } from './until.ts';
 
 /** By path; `null` deletes the file. */
 export type Files = Readonly<Record<string, string | null>>;
@@ -36,8 +37,10 @@ export interface Project {
   /** From the binding that the first `up` wrote. */
   url(): Promise<string>;
   stateRoot(): Promise<string>;
-  /** The containers of the live project, by service. */
+  /** The containers of the live project, by service. Of two, the newer one counts. */
   containers(): Promise<Readonly<Record<string, Container>>>;
+  /** Waits until the website's old container is gone. `up` returns while that still finishes its requests. */
+  drained(): Promise<void>;
 }
 
 const OUTPUT_LIMIT = 64 * 1_024 ** 2;
@@ -118,6 +121,14 @@ export function projectAt(fleet: Fleet, name: string, repository: string): Proje
     url: async () => `http://127.0.0.1:${await fromBinding(/^listen = .*?\bport = (\d+)/m)}`,
     stateRoot: () => fromBinding(/^root = "(.+)"/m),
     containers: () => containersOf(`idunn_${fleet.id}_${name}`),
+    async drained() {
+      const filter = `--filter=label=com.docker.compose.project=idunn_${fleet.id}_${name}`;
+      await until(
+        async () => lines(await docker('ps', '--all', filter, '--format={{.Label "com.docker.compose.service"}}')),
+        (services) => new Set(services).size === services.length,
+        { againMs: 250 },
+      );
+    },
   };
   return project;
 }
@@ -156,7 +167,7 @@ async function containersOf(project: string): Promise<Readonly<Record<string, Co
   // A container that was removed since the listing fails the command, which still prints the others.
   const output = await docker('container', 'inspect', ...ids).catch((error: { stdout: string }) => error.stdout);
   return Object.fromEntries(
-    (JSON.parse(output) as Inspected[]).map(({ Id, State, Config, NetworkSettings }) => {
+    (JSON.parse(output) as Inspected[]).toReversed().map(({ Id, State, Config, NetworkSettings }) => {
       const networks = Object.values(NetworkSettings.Networks);
       const [addresses, gateways] = [networks.map((one) => one.IPAddress), networks.map((one) => one.Gateway)];
       const container = { id: Id, state: State.Status, startedAt: State.StartedAt, addresses, gateways };

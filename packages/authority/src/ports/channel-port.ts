@@ -6,6 +6,11 @@ export interface Grant {
   readonly activation: string;
   readonly stateId: string;
   readonly epoch: number;
+  /**
+   * The last holder keeps its routed process until it is stopped, and may get such a grant back under a higher epoch.
+   * Only set with the trait `keepsUnchanged`.
+   */
+  readonly overlaps?: true;
 }
 
 export type RelinquishAnswer =

@@ -41,6 +41,11 @@ export const handoverSchema = z.strictObject({
    * Copied from the transaction: the predecessors exit before the successor starts, even if their plans allow overlap.
    */
   stopsFirst: z.literal(true).exactOptional(),
+  /**
+   * Only with the trait `keepsUnchanged`: the predecessor's routed process serves until the route has moved. The grant
+   * gives the successor all other processes.
+   */
+  overlaps: z.literal(true).exactOptional(),
   /** The Ready receipt that allowed the route's publication, once that is recorded. */
   receipt: heldReceiptSchema.nullable().exactOptional(),
 });

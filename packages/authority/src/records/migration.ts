@@ -51,7 +51,7 @@ export const databaseFindingsSchema = z.strictObject({
   breaksOld: findings,
   /** The changes since this build was first deployed that would make it fail, as in a rollback. */
   breaksNew: findings,
-  /** Why two builds cannot share the files this time, such as a database that is not in WAL mode. */
+  /** Why two builds cannot run side by side this time, such as a database that is not in WAL mode. */
   unshared: z.string().max(1_000).exactOptional(),
   /** Why nothing could be tried on the copy, so that the other findings say nothing. */
   untried: z.string().max(1_000).exactOptional(),
@@ -118,6 +118,10 @@ export type Migration = z.infer<typeof migrationSchema>;
 /** The transaction's migration, if it runs after the fence. The candidate then starts inside the handover. */
 export const fencedMigration = ({ migration }: { readonly migration?: Migration }): Migration | undefined =>
   migration?.overlap || migration?.skipped ? undefined : migration;
+
+/** The candidate waits at its gate, and then starts while the incumbent's routed process still serves. */
+export const overlapsAfterGrant = ({ migration }: { readonly migration?: Migration }): boolean =>
+  migration?.overlap === true && migration.keepsUnchanged === true;
 
 export const breaksIncumbent = ({ database }: Migration): boolean => (database?.breaksOld.length ?? 0) > 0;
 

@@ -10,8 +10,8 @@ function changeOf({ kind, from, to, releaseCommand }: Migration): string {
   return kind === 'fresh-root' ? `fresh root of ${to} in place of ${from}` : from === to ? to : `${from} to ${to}`;
 }
 
-function projectText({ database, expectedGapMs, backup, step }: Migration): string {
-  const tried = `tried on a copy, expected gap ${duration(expectedGapMs ?? 0)}`;
+function projectText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
+  const tried = `tried on a copy, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
   const snapshot = backup === null ? [] : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
   return [database?.untried === undefined ? tried : 'not tried on a copy', ...snapshot].join(', ');
 }

@@ -100,7 +100,7 @@ function launchRows(plan: PlanAnswer): SectionRow[] {
       ([name, value]): SectionRow => ['variable', `${name} = ${wordOf(value)}`],
     ),
     ...launch.secrets.map((secret): SectionRow => ['secret', secretOf(secret)]),
-    ['start', projectOf(launch) === null ? startOf(plan) : 'changed containers are replaced while requests wait'],
+    ['start', projectOf(launch) === null ? startOf(plan) : 'changed containers are replaced'],
     ['health', health.kind === 'idunn' ? 'it signs its own presence' : `asked every ${duration(health.intervalMs)}`],
     ['state', state === null ? 'none' : `${state.stateId} (${state.schema}) in ${state.root}, fence ${state.fence}`],
     ['route', route === null ? 'none' : `${route.name} on ${route.listen.host}:${route.listen.port}`],

@@ -29,12 +29,15 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
       case 'gated':
         return bad('it waits for its grant');
       case 'starting':
+        // It has its lease back. Its website is well, but it is not active before its other containers are.
+        if (note.running !== undefined) return null;
         return { ...bad(driver.awaited(activation) ?? 'it starts'), againMs: STARTING_MS };
       case 'failed':
         return { ...bad(note.failure ?? 'it has failed'), isVerdict: true, isFinal: true };
       case 'stopping':
         if (driver.isBeingStopped(activation)) return null;
         return { ...bad('its stop was interrupted'), isVerdict: true, isFinal: true };
+      case 'leaving':
       case 'running': {
         const { health, running } = note;
         const againMs = health.kind === 'attended' ? health.intervalMs : STARTING_MS;
@@ -42,7 +45,8 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
         if (!hasPassed) return { ...good('its containers are up'), isVerdict: true, againMs };
         if (!running?.website) return good('its containers run');
         const found = await probeWebsite(health, running.website);
-        return notes.of(activation)?.phase === 'running' ? { ...found, againMs } : null;
+        const isCurrent = notes.of(activation)?.phase === note.phase && !driver.isBeingStopped(activation);
+        return isCurrent ? { ...found, againMs } : null;
       }
       default:
         return null;
@@ -66,7 +70,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
     machine: host.machine,
     driver,
     attendance,
-    grant: ({ activation }, epoch) => driver.grant(activation, epoch),
+    grant: ({ activation }, epoch, overlaps) => driver.grant(activation, epoch, overlaps),
     listened: () => ({ sinceMs, untilMs: clock.monotonicMs() }),
   });
   notes.onChange(({ activation }) => channel.wake(activation));

@@ -34,7 +34,7 @@ export interface SignedChannelParts {
   >;
   readonly attendance: (handle: Handle) => Promise<Outcome<Attendance>>;
   /** Records the epoch, and opens the gate if there is one. */
-  readonly grant: (handle: Handle, epoch: number) => Promise<Outcome<unknown>>;
+  readonly grant: (handle: Handle, epoch: number, overlaps: boolean) => Promise<Outcome<unknown>>;
   readonly listened: NonNullable<ChannelPort['listened']>;
 }
 
@@ -120,11 +120,11 @@ export function createSignedChannel(host: HostOptions, parts: SignedChannelParts
     echo: async () => unknown('an attended program reads no lease row'),
     relinquish: async () => ({ kind: 'silent', because: 'an attended program cannot be asked to stop writing' }),
     withdraw: async () => {},
-    async grant(activation, { epoch }) {
+    async grant(activation, { epoch, overlaps = false }) {
       const attended = all.get(activation);
       if (attended === undefined)
         return refused(refusal('channel-closed', `Activation ${activation} is not attended.`));
-      const granted = await parts.grant(attended.handle, epoch);
+      const granted = await parts.grant(attended.handle, epoch, overlaps);
       if (!granted.ok) return granted;
       attended.prober.grant(epoch);
       return ok('delivered');

@@ -191,7 +191,10 @@ export const channel: CallRows<CarriedChannel> = {
   },
   withdraw: { args: z.tuple([name, text]), answer: nothing, about: ofActivation, turn: 'waits' },
   grant: {
-    args: z.tuple([name, object({ activation: name, stateId: text, epoch: count })]),
+    args: z.tuple([
+      name,
+      object({ activation: name, stateId: text, epoch: count, overlaps: z.literal(true).exactOptional() }),
+    ]),
     answer: done('delivered'),
     about: ofActivation,
     turn: 'holds',

@@ -53,7 +53,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     server: AS_CONTAINER,
     postgres: AS_CONTAINER,
     mysql: AS_CONTAINER,
-    'shared-writers': ONE_WRITER,
     'image-source': 'Name the image in a compose file, and commit that. Or take [compose] out of the binding.',
     package: BUILT_HERE,
     prebuilt: BUILT_HERE,

@@ -38,7 +38,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
     postgres: state?.postgres !== undefined,
     mysql: state?.mysql !== undefined,
-    'shared-writers': state?.sharedWriters !== undefined,
+    'shared-writers': (state?.project ?? state)?.sharedWriters !== undefined,
     'stored-secret': secrets.some((one) => 'storedFor' in one),
     route: Boolean(route),
     acme: route?.tls?.acme === true,

@@ -11,9 +11,9 @@ import type { Recipe } from '../recipe/schema.ts';
 
 const FIELD = ['state', 'shared_writers'] as const;
 
-/** Whether the plan lets two builds write to the stores in the root. */
-export const sharesWriters = ({ state, rollout }: Binding): boolean =>
-  state?.shared_writers === true && rollout.strategy !== 'stop-then-start';
+/** Whether the plan lets two builds write to the stores in the root. A project has the setting in its own part. */
+export const sharesWriters = ({ state, rollout, compose }: Binding): boolean =>
+  state?.shared_writers === true && rollout.strategy !== 'stop-then-start' && compose === undefined;
 
 export function checkSharedWriters({ recipe }: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
   if (binding.state?.shared_writers !== true || recipe.state === undefined) return [];
@@ -41,7 +41,7 @@ function whyNotShared({ state: asked, health }: Recipe, { state, workload, sourc
 /** What `status` says about a plan's stores in the root. Only a rehearsed program has the choice. */
 export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
   const { state, rehearsal, rollout, transition, launch } = plan;
-  if (state === null || state.stores.length === 0 || rehearsal === null) return null;
+  if (state === null || state.stores.length === 0 || rehearsal === null || state.project !== undefined) return null;
   const server = serverStoreOf(state)?.kind;
   const isRuledOut =
     rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || (server && !canOverlap(server));

@@ -139,7 +139,7 @@ function projectGrants({ launch }: Plan, binding: Binding): readonly Grant[] {
 
 const sharingGrant = ({ state }: Plan, binding: Binding): Grant => [
   ['state', 'shared_writers'],
-  state?.sharedWriters === undefined || binding.state?.shared_writers === true,
+  (state?.project ?? state)?.sharedWriters === undefined || binding.state?.shared_writers === true,
   'may write to its files beside another build',
 ];
 

@@ -6,7 +6,7 @@ import type { Feature } from '../combinations/features.ts';
 import { placesOfBinding, placesOfNode } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
-import { isNot, type Unsupported, unsupportedFaults } from '../configuration/features.ts';
+import { unsupportedFaults } from '../configuration/features.ts';
 import type { Path } from '../configuration/path.ts';
 import type { Sections } from '../configuration/sections.ts';
 import { passwordVariableOf } from './servers.ts';
@@ -18,7 +18,7 @@ const SWITCH_DEADLINES = { handover_ms: 60_000, route_ms: 30_000 };
 const COPY_LIMIT_BYTES = 256 * 1_024 ** 3;
 
 /** Where a binding asks for a row of the table of combinations. */
-const USES: readonly (readonly [Feature, Path, Unsupported['when']?])[] = [
+const USES: readonly (readonly [Feature, Path])[] = [
   ['previews', ['previews']],
   ['previews', ['preview_of']],
   ['tenant', ['tenant']],
@@ -35,7 +35,6 @@ const USES: readonly (readonly [Feature, Path, Unsupported['when']?])[] = [
   ['tools', ['tools', 0]],
   ['postgres', ['state', 'postgres']],
   ['mysql', ['state', 'mysql']],
-  ['shared-writers', ['state', 'shared_writers'], isNot(false)],
   ['own-user', ['workload', 'user']],
   ['cpu', ['limits', 'cpu_millis']],
   ['processes', ['limits', 'processes']],
@@ -65,7 +64,7 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
   const misplaced = 'a Compose project runs once, on the daemon’s machine, behind the built-in router';
   const faults = [
     ...cellFaults(refusedCell('compose', places), document, ['compose'], 'feature-not-yet-supported', misplaced),
-    ...USES.flatMap(([row, at, when]) => refusedUse(document, row, at, when)),
+    ...USES.flatMap(([row, at]) => refusedUse(document, row, at)),
     ...IDLE.filter((path) => isWritten(document, path)).map((path) =>
       fault(path, 'with [compose], the compose file says how the project is built and run; take it out'),
     ),
@@ -88,11 +87,11 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
   return faults;
 }
 
-function refusedUse(document: Document, row: Feature, at: Path, when: Unsupported['when']): readonly ConfigFault[] {
+function refusedUse(document: Document, row: Feature, at: Path): readonly ConfigFault[] {
   const cell = refusedCell(row, ['compose']);
   if (cell === null) return [];
   const feature = `${at.filter((key) => typeof key === 'string').join('.')} in a Compose project`;
-  const faults = unsupportedFaults(document, [{ at, feature, ...(when && { when }) }]);
+  const faults = unsupportedFaults(document, [{ at, feature }]);
   return faults.map((fault) => ({ ...fault, remedy: cell.wayOut }));
 }
 

@@ -15,13 +15,18 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
   const [{ deadlines, health }, { document, binding }] = [plan, bound];
   const written = Object(document.value['deadlines']);
   const stopMs = outline.graceMs + REMOVAL_MS;
+  // The outline of an earlier plan has that plan's setting.
+  const { sharedWriters: _, ...project } = outline.state;
   return {
     ...plan,
     ...projectBuild(plan.launch.secrets),
     launch: { ...plan.launch, manager: outline.contract },
     // Unless the binding names a path, any answer shows that the route serves.
     health: { ...health, path: binding.compose?.health === undefined ? null : health.path },
-    state: { ...plan.state, project: outline.state },
+    state: {
+      ...plan.state,
+      project: { ...project, ...(binding.state?.shared_writers === true && { sharedWriters: true }) },
+    },
     deadlines: {
       ...deadlines,
       ...(!('stop_ms' in written) && { stopMs }),

@@ -74,4 +74,6 @@ export const projectState = z.object({
   unprotected: z.array(z.string()),
   /** Clients can reach a container past the held route, as by another port, UDP or the host's network (P6). */
   bypassesRoute: z.exactOptional(z.literal(true)),
+  /** Two containers of the website may write to its mounts at once, unless those hold a database (C1). */
+  sharedWriters: z.exactOptional(z.literal(true)),
 });

@@ -17,6 +17,7 @@ const FIRST = up('good/1');
 const killWebsite: Deed = ({ sim }) => sim.kill('app');
 const BREAKING = { trial: 'breaks-old' } as const;
 const MOVING = { takeOver: 'works' } as const;
+const SHAREABLE = { isShareable: true } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
 interface Course {
@@ -27,6 +28,8 @@ interface Course {
   /** What the last deed starts, unless that depends on the timing. */
   readonly starts?: readonly string[];
   readonly restores?: number;
+  /** A website runs at every instant. */
+  readonly hasNoGap?: true;
 }
 
 const COURSES: Readonly<Record<string, Course>> = {
@@ -112,6 +115,40 @@ const COURSES: Readonly<Record<string, Course>> = {
     starts: ['migrate exits-after-grant/2', 'database', 'worker'],
   },
   'a rollback': { deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }], running: OLD, starts: ['worker'] },
+  'an overlap': {
+    project: SHAREABLE,
+    deeds: [FIRST, up('good/2')],
+    running: NEW,
+    starts: ['migrate good/2', 'worker'],
+    hasNoGap: true,
+  },
+  'an overlap that fails': {
+    project: SHAREABLE,
+    deeds: [FIRST, up('says-failed/2')],
+    running: OLD,
+    starts: ['migrate says-failed/2', 'worker', 'worker'],
+    hasNoGap: true,
+  },
+  'an overlap whose new website exits': {
+    project: SHAREABLE,
+    deeds: [FIRST, up('exits-after-grant/2')],
+    running: OLD,
+    starts: ['migrate exits-after-grant/2', 'worker', 'worker'],
+    hasNoGap: true,
+  },
+  'an overlap that the trial has not cleared': {
+    project: { ...SHAREABLE, trial: 'untried' },
+    deeds: [FIRST, up('good/2')],
+    running: NEW,
+    starts: ['migrate good/2', 'worker'],
+  },
+  'a rollback with overlap': {
+    project: SHAREABLE,
+    deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
+    running: OLD,
+    starts: ['worker'],
+    hasNoGap: true,
+  },
   'a restart': { deeds: [FIRST, { kind: 'restart' }], running: OLD, starts: ['database', 'worker'] },
   'a death of the website': { deeds: [FIRST, killWebsite], running: OLD, starts: [] },
   'a restart of the engine': {
@@ -152,10 +189,12 @@ for (const [name, course] of Object.entries(COURSES)) {
       [calm.violations(), calm.running(), calm.starts, calm.containers.restores],
       [[], running, starts ?? calm.starts, restores],
     );
+    if (course.hasNoGap) assert.equal(calm.gaps(), 0);
     assert.ok(calm.to > calm.from + 4);
     for (const crashAt of pointsTried(calm.from + 1, calm.to, EVERY_POINT ? 1 : 13)) {
       const crashed = await play(course, { crashAt });
       assert.deepEqual([crashed.violations(), crashed.running(), crashAt], [[], running, crashAt]);
+      if (course.hasNoGap) assert.deepEqual([crashed.gaps(), crashAt], [0, crashAt]);
     }
   });
 }
@@ -168,7 +207,7 @@ const STRIKES: Readonly<Record<string, (at: ProjectRun) => void>> = {
 
 for (const [name, strike] of Object.entries(STRIKES)) {
   test(`one whole version of a project runs in the end, whenever ${name} during a deployment`, async () => {
-    for (const project of [{}, BREAKING]) {
+    for (const project of [{}, BREAKING, SHAREABLE]) {
       for (const afterMs of pointsTried(0, 300, EVERY_POINT ? 3 : 47)) {
         const course = { project, deeds: [FIRST, up('good/2')], running: NEW, starts: [] };
         const struck = await play(course, {}, {}, (at) => at.world.time.after(afterMs, () => strike(at)));
@@ -213,4 +252,5 @@ test('the checkers catch a restore over what a kept container wrote, and a conta
   };
   const overlapping = await play(COURSES['a deployment'] ?? assert.fail(), {}, { decide: sparesOld });
   assert.match(overlapping.violations().join(), /C1/);
+  assert.equal(overlapping.gaps(), 1);
 });

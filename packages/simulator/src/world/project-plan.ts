@@ -7,6 +7,8 @@ export interface SimulatedProject {
   readonly bypassesRoute?: true;
   /** Plain Compose runs the project, and the first deployment takes it over. */
   readonly takeOver?: 'works' | 'copy-fails';
+  /** The website has no volume, so two of its containers may run at once. */
+  readonly isShareable?: true;
 }
 
 export function withProject(plan: Plan, project: SimulatedProject | undefined): Plan {

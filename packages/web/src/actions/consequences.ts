@@ -14,7 +14,7 @@ export function handoverOf(plan: AnyPlanAnswer, stopsFirst = false): string {
   }
   if (plan.state === null) return 'Old and new run side by side until the new one is healthy. Nobody waits.';
   if (traitsOf(plan.state).keepsUnchanged)
-    return 'Only the containers that changed are replaced. Requests wait until they are healthy.';
+    return 'Only the containers that changed are replaced. Requests wait only if the old website has to stop first.';
   if (traitsOf(plan.state).mayOverlap) {
     return (
       'Old and new both write until the old one has finished its requests. ' +

@@ -8,6 +8,7 @@ import { heldBySomebody, incumbentsOf, unrecordedRefusal } from '../checks/lease
 import { observerAway } from '../checks/receipt.ts';
 import { mayOverlap, standsAlone } from '../checks/strategy.ts';
 import { chooseOverlap } from '../database/overlap.ts';
+import { oneOffsOf } from '../handover/kept.ts';
 import { migrateWithOverlap } from '../migration/overlap.ts';
 import { intendMigration } from '../migration/preparing.ts';
 import { late } from '../recovery/failing.ts';
@@ -90,7 +91,8 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
   const alone = tx.request.kind === 'continuity';
   const size = setSizeOf(tx, e, plan);
-  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone, size }, state.launch);
+  const oneOffs = oneOffsOf({ ...at, kind: alone ? 'restart' : 'deployment' });
+  const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone, size, ...oneOffs }, state.launch);
   if (next.kind === 'spent') return issue(tx, e, subject);
   const { launch } = next;
   if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });

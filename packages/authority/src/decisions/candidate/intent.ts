@@ -1,13 +1,14 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Plan } from '@idunn/release';
 import type { Handover } from '../../records/handover.ts';
+import { overlapsAfterGrant } from '../../records/migration.ts';
 import type { Deployable, Launch } from '../../records/replica.ts';
 import type { DeployState, TransactionRecord } from '../../records/transaction.ts';
 import { claimFor } from '../checks/claim.ts';
 import { awaitDisclosure } from '../checks/disclosure.ts';
 import { type Blocker, checkLease, incumbentsOf, type LeaseCheck } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
-import { endsFirst } from '../checks/strategy.ts';
+import { endsFirst, isAdmittedServing } from '../checks/strategy.ts';
 import { isRestart, passFreeze } from '../operator/freeze.ts';
 import { deadlineMs, nextLookMs } from '../steps/deadline.ts';
 import { enter, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
@@ -135,6 +136,7 @@ export function recordIntent(at: CandidateContext, lease: FreeLease | null, echo
     origin: lease?.row ?? null,
     echoed,
     ...(tx.stopsFirst && { stopsFirst: true }),
+    ...(overlapsAfterGrant(tx) && isAdmittedServing(e) && { overlaps: true }),
   };
   return enter(
     { phase: 'incumbent-fenced', passage: handover, stuck: null },

@@ -1,5 +1,5 @@
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
-import { fencedMigration } from '../../records/migration.ts';
+import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { endsFirst, sharesFiles } from '../checks/strategy.ts';
@@ -16,7 +16,7 @@ export function pauseOf(
   measuredMs: number | null,
 ): ExpectedPause | undefined {
   const incumbents = incumbentsOf(e);
-  if (plan.route === null || incumbents.length === 0) return undefined;
+  if (plan.route === null || incumbents.length === 0 || overlapsAfterGrant(tx)) return undefined;
   if (fencedMigration(tx) === undefined && !tx.stopsFirst && !endsFirst(e, plan, incumbents)) return undefined;
   const holdMs = can(e).holdsRequests ? holdMsFor(plan, measuredMs, e.target.explicitWaits) : 0;
   return { expectedMs: measuredMs === null ? null : Math.ceil(measuredMs), holdMs };

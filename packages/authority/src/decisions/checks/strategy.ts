@@ -4,7 +4,7 @@ import { sharingOf } from '../../model/sharing.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { Replica } from '../../records/replica.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 
 /** The incumbent and the candidate must never run side by side. */
 export const standsAlone = (plan: Plan): boolean => plan.rollout.strategy === 'stop-then-start';
@@ -52,15 +52,21 @@ export function mayOverlap(e: DeployEvidence, plan: Plan, incumbents: readonly R
   return runsBeforeGrant(plan) && incumbents.length > 0 && !endsFirst(e, plan, incumbents);
 }
 
+/** One admitted build holds the lease, and has not been seen to end. */
+export function isAdmittedServing(e: DeployEvidence): boolean {
+  const { admitted, stranded } = e.target;
+  return admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
+}
+
 /** `endsFirst` for a handover in either direction. */
 export const handoverEndsFirst = (
   e: DeployEvidence,
-  { successor, predecessors, migrates, stopsFirst }: Handover,
-): boolean => migrates ?? stopsFirst ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors);
+  { successor, predecessors, migrates, stopsFirst, overlaps }: Handover,
+): boolean => !overlaps && (migrates ?? stopsFirst ?? endsFirst(e, planOf(e, successor.subject.plan), predecessors));
 
 /** The services of both sides write during the handover. The lease covers only companions and jobs. */
 export const handoverOverlaps = (e: DeployEvidence, handover: Handover): boolean =>
-  runsBeforeGrant(planOf(e, handover.successor.subject.plan)) && !handoverEndsFirst(e, handover);
+  handover.overlaps ?? (runsBeforeGrant(planOf(e, handover.successor.subject.plan)) && !handoverEndsFirst(e, handover));
 
 /** Successor and predecessors may not even start side by side. */
 export const handoverStandsAlone = (

@@ -4,7 +4,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitLease, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareLease } from '../candidate/launch.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
-import { mayOverlap, runsBeforeGrant, sharesFiles } from '../checks/strategy.ts';
+import { isAdmittedServing, mayOverlap, runsBeforeGrant, sharesFiles } from '../checks/strategy.ts';
 import { persist } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { bestEffort, type Fallible, type Steps } from '../steps/steps.ts';
@@ -35,9 +35,7 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
  */
 function mayShareFiles({ tx, e, plan }: CandidateContext): boolean {
   if (!sharesFiles(plan)) return true;
-  const { admitted, stranded } = e.target;
-  const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
-  return serves && tx.request.kind !== 'continuity';
+  return isAdmittedServing(e) && tx.request.kind !== 'continuity';
 }
 
 /** `idunn restart` has no rehearsal, so it asks here whether a second process can use the live files (I10). */

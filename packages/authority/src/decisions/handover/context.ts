@@ -3,7 +3,7 @@ import { joinedNames, longestSettleMs } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';
-import { fencedMigration } from '../../records/migration.ts';
+import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
 import { limitMs } from '../migration/choose.ts';
@@ -43,7 +43,7 @@ function handoverDeadlineMs(h: UntimedHandover): number | null {
   const launchMs = handoverStandsAlone(e, handover) ? plan.deadlines.startMs + plan.deadlines.warmingMs : 0;
   const own = phaseRow(phase).deadline.at(-1);
   const enteredMs = e.marks.reached[phase];
-  const migration = fencedMigration(tx);
+  const migration = overlapsAfterGrant(tx) ? tx.migration : fencedMigration(tx);
   const migratingMs = granted && migration !== undefined ? limitMs(plan, migration, 'start') : 0;
   const capMs = spanMs + launchMs + migratingMs + companionsMs(h) + podsEndMs(h) + quiesceMs(h);
   if (own === undefined || enteredMs === undefined || handover.relaunches > 0 || e.machine) return capMs;

@@ -31,7 +31,8 @@ export function* grant(h: HandoverContext, epoch: number | null): Fallible {
   const { id, handle } = currentLaunch(h);
   if (epoch === null || plan.state === null) return;
   const open = { kind: 'open-channel', handle } as const;
-  const push = { kind: 'grant', grant: { activation: id, stateId: plan.state.stateId, epoch } } as const;
+  const overlap = h.handover.overlaps && { overlaps: h.handover.overlaps };
+  const push = { kind: 'grant', grant: { activation: id, stateId: plan.state.stateId, epoch, ...overlap } } as const;
   const pushed = answerTo(e, push)?.outcome;
   // A gate opens only once. An incumbent that survived an abandoned handover must be relaunched (I9).
   if (pushed?.ok === false && pushed.refusal.code === 'gate-opened-otherwise') yield fail(pushed.refusal);

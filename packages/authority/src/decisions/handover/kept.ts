@@ -31,12 +31,12 @@ export const keptAfterAbort = (tx: TransactionRecord, e: DeployEvidence, subject
   tx.request.kind === 'continuity' ? keptFor(e, subject) : {};
 
 /** One-off programs are a deployment's migration. A rollback, a restart and the way back skip them. */
-export function oneOffsOf({ tx, e, kind, plan }: HandoverContext): {
+export function oneOffsOf({ tx, e, kind, plan }: Pick<HandoverContext, 'tx' | 'e' | 'kind' | 'plan'>): {
   readonly runsOneOffs?: true;
   readonly isBehindData?: true;
 } {
   if (kind !== 'deployment' || !keepsUnchanged(plan)) return {};
-  if ((fencedMigration(tx)?.migrations.length ?? 0) > 0) return { runsOneOffs: true };
+  if ((tx.migration?.migrations.length ?? 0) > 0) return { runsOneOffs: true };
   return tx.request.kind === 'up' && isBehindData(recordedVersion(e), codeVersionOfPlan(plan))
     ? { isBehindData: true }
     : {};

@@ -1,6 +1,7 @@
 import type { Refusal } from '@idunn/kernel';
 import { loginState } from '../../model/replica-plan.ts';
 import type { LeasePosition } from '../../records/handover.ts';
+import { overlapsAfterGrant } from '../../records/migration.ts';
 import { echoOf } from '../candidate/echo.ts';
 import { advanceLaunch, exited, issuedBy } from '../candidate/launch.ts';
 import { runsBeside, unrecordedBlocker } from '../checks/lease-check.ts';
@@ -120,7 +121,7 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   // If a service exited during its own migration, do not run it on the partly migrated data.
   const mayHaveWritten = mayBeGranted(handover) || runsBeforeGrant(h.plan);
   const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayHaveWritten;
-  const isSpent = isTorn || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
+  const isSpent = isTorn || overlapsAfterGrant(h.tx) || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
   const isHopeless = why.code !== 'candidate-exited' || isSpent;
   // The restart controller begins a new transaction for each launch.
   if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);

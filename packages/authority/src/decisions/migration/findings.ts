@@ -2,8 +2,8 @@ import { type Plan, startKindOf, traitsOf } from '@idunn/release';
 import { type DatabaseFindings, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
-import { mayOverlap } from '../checks/strategy.ts';
-import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { isAdmittedServing, mayOverlap, standsAlone } from '../checks/strategy.ts';
+import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { keepsSchema, runsNothing } from './choose.ts';
 
 /** The build that uses the plan's database now. The rehearsal checks whether it survives the deployment. */
@@ -34,6 +34,11 @@ export function withoutCommand(rehearsed: Migration, database: DatabaseFindings 
   return database === undefined ? { ...rest, withoutBackup: true, skipped: true, step: 'migrated' } : rest;
 }
 
+/** No setting permits the overlap of a project's website, so the trial must have shown that the old one survives. */
+const mayServeOn = (plans: readonly Plan[], { containers, changesState }: DatabaseFindings): boolean =>
+  plans.every((plan) => plan.route !== null && !standsAlone(plan)) &&
+  (containers?.hasOldSurvived === true || !changesState);
+
 /** Decides from a rehearsal's findings whether the builds overlap, what keeps running, and whether a backup is due. */
 export function withFindings(
   e: DeployEvidence,
@@ -42,15 +47,17 @@ export function withFindings(
   database: DatabaseFindings,
 ): Migration {
   if (movesFrom({ database })) return { ...rehearsed, database, withoutBackup: true };
-  const { admitted, stranded, cut } = e.target;
+  const { admitted, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
-  const serves = admitted !== null && stranded === null && !isGone(e, admitted.document.activation);
-  const isHarmless = database.breaksOld.length === 0 && database.unshared === undefined;
-  const overlaps = isRoutine && serves && mayOverlap(e, plan, [admitted]) && isHarmless;
+  const isHarmless = isRoutine && database.breaksOld.length === 0;
+  const keeps = traitsOf(plan.state).keepsUnchanged && isHarmless && incumbentOn(e, plan) !== undefined;
+  const isPermitted =
+    admitted !== null &&
+    (keeps ? mayServeOn([planOf(e, admitted.plan), plan], database) : mayOverlap(e, plan, [admitted]));
+  const overlaps = isPermitted && isHarmless && isAdmittedServing(e) && database.unshared === undefined;
   const backsUp = !isRoutine || database.changesState || traitsOf(plan.state).backsUpEveryRelease;
   // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
   const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');
-  const keeps = traitsOf(plan.state).keepsUnchanged && isRoutine && isHarmless && incumbentOn(e, plan) !== undefined;
   return {
     ...rehearsed,
     database,

@@ -16,7 +16,7 @@ import { fitsCut, foreignRow } from '../migration/cut.ts';
 import { wayOut } from '../migration/failing.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { type Decision, enter, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 import { abort, withDiagnostics } from './failing.ts';
 
@@ -33,7 +33,7 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
     const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
     return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
   }
-  const why = yield* withDiagnostics(e, launch, cause);
+  const why = yield* withDiagnostics(e, launch, handover.overlaps ? withOverlapAdvice(cause) : cause);
   const migration = fencedMigration(tx);
   const way = migration === undefined ? 'return' : wayOut(h, migration, why);
   if (way !== 'return') return way;
@@ -44,6 +44,14 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   const remedy = whyBarred(e, handover);
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
 }
+
+/** No trial runs both versions at once, so it cannot find a lock that they compete for. */
+const withOverlapAdvice = (why: Refusal): Refusal => ({
+  ...why,
+  remedy:
+    `${why.remedy} If it cannot start while the old version runs, set strategy = "stop-then-start" and a reason ` +
+    'under [rollout] in the binding.',
+});
 
 /** Aborts a transaction that has taken the target, and frees the target in the same commit. */
 export function* abortHandover(...what: Parameters<typeof abort>): Steps<Decision> {
@@ -121,6 +129,7 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
     origin: null,
     echoed: handover.echoed,
     ...((handover.stopsFirst || startsAlone) && { stopsFirst: true }),
+    ...(handover.overlaps && !isGone(e, incumbent.document.activation) && { overlaps: true }),
   };
 }
 

@@ -1,7 +1,7 @@
 import type { Plan } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
-import { fencedMigration } from '../../records/migration.ts';
+import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
@@ -61,7 +61,8 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   const waits = can(e).runsPods
     ? maySetServe(tx, e, state, replica)
     : isCounted || runsBeforeGrant(planOf(e, replica.plan));
-  if (waits) yield* awaitRequests(tx, e, replica);
+  // A gated successor is restarted only after the drain, and nothing serves until then (I9).
+  if (overlapsAfterGrant(tx) ? e.target.restart === null : waits) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
   // A rollback may bring the same incarnation back while its old process still drains.

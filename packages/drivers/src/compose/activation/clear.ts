@@ -7,11 +7,12 @@ import type { ComposeContext } from '../context.ts';
 import { LABEL, livePlacement, privateDirectory, projectName } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { keptServices } from '../run/digests.ts';
-import { containersOf, containersWith } from '../run/engine-api.ts';
+import { containersOf, containersWith, inspectContainer } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { removeResources } from '../run/resources.ts';
 import { removeContainers, stopProject } from '../run/stop.ts';
 import type { ActivationContext } from './context.ts';
+import { type ActivationNote, ownsContainers, websiteContainerOf } from './notes.ts';
 
 /** Reading the next model is usually a look-up, because its trial has done it. */
 const PREPARE_MS = 60_000;
@@ -22,11 +23,26 @@ export async function clearContainers(
   request: { readonly target: string; readonly graceMs: number; readonly launch?: LaunchContract },
   next: NextLaunch | undefined,
 ): Promise<StopAnswer> {
-  const cleared = await clear(context, request, next);
-  return cleared.ok
+  return answerOf(await clear(context, request, next));
+}
+
+/** Removes the website's container of an activation that is leaving, unless its successor has it unchanged. */
+export async function clearWebsite(
+  { compose, notes }: ActivationContext,
+  note: ActivationNote,
+  graceMs: number,
+): Promise<StopAnswer> {
+  const id = websiteContainerOf(note);
+  const isInherited = notes.all().some((other) => ownsContainers(other) && websiteContainerOf(other) === id);
+  const found = id === undefined || isInherited ? ok(null) : await inspectContainer(compose, id);
+  if (!found.ok || found.value === null) return answerOf(found);
+  return answerOf(await removeContainers(compose, { target: note.target, isCopy: false }, [found.value], graceMs));
+}
+
+const answerOf = (cleared: Outcome<unknown>): StopAnswer =>
+  cleared.ok
     ? { kind: 'gone', proof: 'tree-empty', forced: false }
     : { kind: 'unknown', because: cleared.refusal.reason };
-}
 
 async function clear(
   { compose, ports }: ActivationContext,

@@ -10,8 +10,9 @@ import type { ServiceOutline } from '../run/outline.ts';
 /**
  * From `starting` to `stopping`, the activation owns the target's containers. `failed` and `stopping` still count as
  * alive, so that the engine stops the activation. Once it has `ended`, what still runs belongs to no activation.
+ * While it is `leaving`, it owns only its website's container, and its successor has the lease and the others.
  */
-export type ProjectPhase = 'minted' | 'gated' | 'starting' | 'running' | 'failed' | 'stopping' | 'ended';
+export type ProjectPhase = 'minted' | 'gated' | 'starting' | 'running' | 'failed' | 'stopping' | 'leaving' | 'ended';
 
 export interface NotedAddress {
   readonly host: string;
@@ -54,10 +55,23 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly end?: ContainerEnd;
 }
 
-export const ownsContainers = ({ phase }: ActivationNote): boolean => !['minted', 'gated', 'ended'].includes(phase);
-export const isAlive = (note: ActivationNote): boolean => note.phase === 'gated' || ownsContainers(note);
+export const ownsContainers = ({ phase }: ActivationNote): boolean =>
+  !['minted', 'gated', 'leaving', 'ended'].includes(phase);
+export const isAlive = ({ phase }: ActivationNote): boolean => phase !== 'minted' && phase !== 'ended';
+
+/** The id of the container behind its route, once a start has brought that up. */
+export function websiteContainerOf(note: ActivationNote | null | undefined): string | undefined {
+  const website = note?.running?.services.find(({ isWebsite }) => isWebsite);
+  return note?.running?.containers.find(({ service }) => service === website?.name)?.id;
+}
 
 const FILE = 'project.json';
+
+const noteIn = (directory: string): ActivationNote | null =>
+  parseJsonOrNull(readOwnIfThere(join(directory, FILE)) ?? '') as ActivationNote | null;
+
+export const storedNote = (runtime: string, activation: string): ActivationNote | null =>
+  noteIn(activationFiles(runtime, activation).own);
 
 /** The notes lie in the activations' directories. A reboot takes them, as it ends the containers. */
 export class ActivationNotes {
@@ -72,8 +86,7 @@ export class ActivationNotes {
 
   async load(bootId: string): Promise<void> {
     for (const name of await keptNames(this.#runtime)) {
-      const text = readOwnIfThere(join(filesNamed(this.#runtime, name).own, FILE));
-      const note = parseJsonOrNull(text ?? '') as ActivationNote | null;
+      const note = noteIn(filesNamed(this.#runtime, name).own);
       if (note === null) continue;
       // A runtime directory on a disk outlasts a reboot.
       this.#known.set(note.activation, note.bootId !== bootId && isAlive(note) ? { ...note, phase: 'ended' } : note);

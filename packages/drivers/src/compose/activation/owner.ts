@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { whyOutdated } from '../move/way-back.ts';
 import { livePlacement, type ProjectPlacement } from '../names.ts';
+import type { WebsiteOverlap } from '../overlap/generations.ts';
 import type { StartOrders } from '../ports.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { ContainerFeed } from '../run/feed.ts';
@@ -16,12 +17,17 @@ import { describeExit } from '../run/starting.ts';
 import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
 import { steadyInTrial } from '../trial/memo.ts';
+import { renewLog } from '../watch/log-file.ts';
+import { clearWebsite } from './clear.ts';
 import type { ActivationContext } from './context.ts';
+import { vitalContainers } from './exits.ts';
 import { FrontPage, frontPageWarning } from './front-page.ts';
-import type { ActivationNote, RunningProject } from './notes.ts';
+import { type ActivationNote, type RunningProject, websiteContainerOf } from './notes.ts';
 import { Restarts } from './restarts.ts';
 
 const UNREACHABLE_MS = 1_000;
+/** The events tell of an exit, so this is only a safeguard. */
+const LEAVING_LOOK_MS = 30_000;
 /** How long the connections to a published port wait for its container to listen. */
 const PORT_WAIT = { limitMs: 45_000, lookMs: 50 } as const;
 const endSchema = z.object({ exitCode: z.int().nullable(), wasOutOfMemory: z.boolean() });
@@ -43,8 +49,12 @@ export class ActivationOwner {
     this.#note = note;
     this.#placement = livePlacement(context.compose, note.target, note.state);
     this.#feed = new ContainerFeed(context.compose, this.#placement.name);
-    if (note.running) this.#restarts = new Restarts(context.compose, this.#placement, note.running, this.#feed);
-    this.#work = this.#run()
+    const running = note.phase === 'starting' ? undefined : note.running;
+    if (running !== undefined) {
+      const containers = note.phase === 'leaving' ? vitalContainers(running) : running.containers;
+      this.#restarts = new Restarts(context.compose, this.#placement, { ...running, containers }, this.#feed);
+    }
+    this.#work = this.#run(running)
       .catch((fault: unknown) => this.#fail(refusal('compose-container-failed', messageOf(fault))))
       .catch((fault: unknown) => context.compose.warn(messageOf(fault), note.target))
       .finally(() => this.#feed[Symbol.dispose]());
@@ -63,26 +73,33 @@ export class ActivationOwner {
     return found.ok ? ok(await this.#endIfGone(this.#restarts, found.value)) : found;
   }
 
-  async #run(): Promise<void> {
+  async #run(running: RunningProject | undefined): Promise<void> {
     const { compose, notes } = this.#context;
     const { signal } = this.#ended;
-    const started = this.#note.running ? ok(this.#note.running) : await this.#start();
+    const started = running ? ok(running) : await this.#start();
     if (signal.aborted) return;
     if (!started.ok) return this.#fail(started.refusal);
     const restarts = (this.#restarts ??= new Restarts(compose, this.#placement, started.value, this.#feed));
+    if (this.#note.phase === 'leaving') return this.#follow(restarts, async () => LEAVING_LOOK_MS);
     await notes.change(this.#note.activation, ['starting'], { phase: 'running', running: started.value });
     const opening = Promise.all(this.#portsOf(started.value).map((port) => this.#open(port)));
+    await this.#follow(restarts, (found) => restarts.tend(found));
+    await opening;
+  }
+
+  /** Returns once the activation has ended. `tend` returns the time until the next look. */
+  async #follow(restarts: Restarts, tend: Restarts['tend']): Promise<void> {
+    const { signal } = this.#ended;
     await this.#feed.opened;
     while (!signal.aborted) {
       const found = await this.#feed.containers(0);
       if (signal.aborted || (found.ok && (await this.#endIfGone(restarts, found.value)))) break;
-      await this.#feed.changeWithin(found.ok ? await restarts.tend(found.value) : UNREACHABLE_MS, signal);
+      await this.#feed.changeWithin(found.ok ? await tend(found.value) : UNREACHABLE_MS, signal);
     }
-    await opening;
   }
 
   async #start(): Promise<Outcome<RunningProject>> {
-    const { compose, probe, ports } = this.#context;
+    const { compose, probe, ports, notes } = this.#context;
     const { target, release, launch, health, runsOneOffs = false, isBehindData = false } = this.#note;
     const isDeployment = runsOneOffs || isBehindData;
     const [{ signal }, feed] = [this.#ended, this.#feed];
@@ -100,8 +117,15 @@ export class ActivationOwner {
       isServing: (address) => page.isServing(address),
       progress: ({ text }) => void (this.awaited = text),
     };
-    const started = await startFollowing(compose, { project: project.value, orders, feed, signal });
+    const overlap: WebsiteOverlap = {
+      own: websiteContainerOf(this.#note),
+      other: websiteContainerOf(notes.all().find((one) => one.target === target && one.phase === 'leaving')),
+      isShared: this.#note.state.project?.sharedWriters === true,
+    };
+    const started = await startFollowing(compose, { project: project.value, orders, feed, signal, overlap });
     if (!started.ok) return started;
+    // A full disk must not fail the way back.
+    if (overlap.own !== undefined) await renewLog(compose, target, overlap.own).catch(() => null);
     const { services, containers, website, warnings } = started.value;
     await updateLedger(this.#placement, (ledger) => ({ ...ledger, hasFrontPageFailed: page.failure !== null }));
     const ofPage = page.failure === null ? [] : [frontPageWarning(target, project.value.redact(page.failure))];
@@ -148,7 +172,9 @@ export class ActivationOwner {
     const { service, container } = ending;
     const end = { exitCode: container?.exitCode ?? null, wasOutOfMemory: container?.wasOutOfMemory === true };
     await this.#log(`The container ${service} ${container === undefined ? 'was removed' : describeExit(container)}.`);
-    await this.#context.notes.change(this.#note.activation, ['running'], { phase: 'ended', end });
+    // Nothing stops an activation that has ended, and its successor's start has spared this container.
+    if (this.#note.phase === 'leaving') await clearWebsite(this.#context, this.#note, 0);
+    await this.#context.notes.change(this.#note.activation, ['running', 'leaving'], { phase: 'ended', end });
     return true;
   }
 

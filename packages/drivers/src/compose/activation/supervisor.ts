@@ -14,7 +14,7 @@ import {
 import type { OpaqueIdentity } from '@idunn/readiness';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { Supervisor } from '../../runtime/supervisor/port.ts';
-import { clearContainers } from './clear.ts';
+import { clearContainers, clearWebsite } from './clear.ts';
 import type { ActivationContext } from './context.ts';
 import { type ActivationNote, isAlive, ownsContainers } from './notes.ts';
 import { ActivationOwner } from './owner.ts';
@@ -23,7 +23,7 @@ export type ProjectHandle = DriverHandle<'opaque', OpaqueIdentity>;
 
 export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
   /** Opens the gate, and returns at once. The start goes on in the background, also under the next daemon. */
-  readonly grant: (activation: string, epoch: number) => Promise<Outcome<'open'>>;
+  readonly grant: (activation: string, epoch: number, overlaps: boolean) => Promise<Outcome<'open'>>;
   readonly stopKept: (target: string, graceMs: number, next?: NextLaunch) => Promise<StopAnswer>;
   /** What its start waits for. */
   readonly awaited: (activation: string) => string | null;
@@ -33,6 +33,8 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 const OWNING = ['starting', 'running', 'failed', 'stopping'] as const;
+/** An activation that gets its lease back starts its other containers again, as a restart would. */
+const RESUMED = { phase: 'starting', runsOneOffs: false, isBehindData: false } as const;
 
 const argvOf = ({ release, launch }: ActivationNote) => digestJson([release, launch.manager ?? null]);
 
@@ -60,7 +62,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   /** Takes up the work of an earlier daemon. */
   function ownerOf(note: ActivationNote | null): ActivationOwner | undefined {
-    if (isClosed || note === null || (note.phase !== 'starting' && note.phase !== 'running')) return undefined;
+    if (isClosed || note === null || !['starting', 'running', 'leaving'].includes(note.phase)) return undefined;
     if (!owners.has(note.activation)) owners.set(note.activation, new ActivationOwner(context, note));
     return owners.get(note.activation);
   }
@@ -78,12 +80,48 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     await notes.change(activation, OWNING, { phase: 'stopping' });
     await owners.get(activation)?.letGo();
     const note = notes.of(activation);
-    const answer = note?.phase === 'stopping' ? await clearContainers(context, { ...note, graceMs }, next) : GONE;
-    if (answer.kind === 'gone') await notes.change(activation, ['minted', 'gated', 'stopping'], { phase: 'ended' });
+    let answer = GONE;
+    if (note?.phase === 'stopping') answer = await clearContainers(context, { ...note, graceMs }, next);
+    if (note?.phase === 'leaving') answer = await clearWebsite(context, note, graceMs);
+    if (answer.kind === 'gone')
+      await notes.change(activation, ['minted', 'gated', 'stopping', 'leaving'], { phase: 'ended' });
     return answer;
   }
 
   const ofTarget = (target: string) => notes.all().filter((note) => note.target === target);
+
+  /** Ends the work of an activation's phase, and begins that of the next. */
+  async function move(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
+    const { activation, phase } = note;
+    // Without an owner, a call during the change would make one for the old phase.
+    await ownerOf(note)?.letGo();
+    await notes.change(activation, [phase], next);
+    owners.delete(activation);
+    ownerOf(notes.of(activation));
+  }
+
+  /** Another activation has the lease, so this one may not go on restarting containers (C1). */
+  async function displace(note: ActivationNote, overlaps: boolean): Promise<void> {
+    if (overlaps && note.phase === 'running') return move(note, { phase: 'leaving' });
+    if (overlaps && note.phase === 'leaving') return;
+    await notes.change(note.activation, [...OWNING, 'leaving'], { phase: 'ended' });
+    await owners.get(note.activation)?.letGo();
+  }
+
+  async function grant(activation: string, epoch: number, overlaps: boolean): Promise<Outcome<'open'>> {
+    const note = notes.of(activation);
+    if (note === null || !isAlive(note)) return refused(refusal('channel-closed', `${activation} has ended.`));
+    const isRepeated = note.epoch === epoch && note.phase !== 'leaving';
+    if (note.epoch !== undefined && !isRepeated && !(overlaps && epoch > note.epoch)) {
+      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for epoch ${note.epoch}.`));
+    }
+    for (const other of ofTarget(note.target)) if (other !== note) await displace(other, overlaps);
+    if (note.phase === 'gated') await move(note, { phase: 'starting', epoch });
+    else if (note.phase === 'leaving') await move(note, { ...RESUMED, epoch });
+    else if (!isRepeated) await notes.change(activation, OWNING, { epoch });
+    ownerOf(notes.of(activation));
+    return ok('open');
+  }
 
   return {
     capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
@@ -98,24 +136,8 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
       if (note !== null && isAlive(note)) return ok(handleOf(note));
       return refused(refusal('activation-spent', `Activation ${activation} has ended.`));
     },
-    grant: (activation, epoch) =>
-      turns.take(notes.of(activation)?.target ?? '', async () => {
-        const note = notes.of(activation);
-        if (note === null || !isAlive(note)) return refused(refusal('channel-closed', `${activation} has ended.`));
-        if ((note.epoch ?? epoch) !== epoch) {
-          return refused(
-            refusal('gate-opened-otherwise', `The gate of ${activation} was opened for epoch ${note.epoch}.`),
-          );
-        }
-        // The lease names this activation, so no other may go on restarting containers (C1).
-        for (const other of ofTarget(note.target).filter((one) => one !== note && ownsContainers(one))) {
-          await notes.change(other.activation, OWNING, { phase: 'ended' });
-        }
-        for (const one of ofTarget(note.target)) if (one.phase === 'ended') await owners.get(one.activation)?.letGo();
-        await notes.change(activation, ['gated'], { phase: 'starting', epoch });
-        ownerOf(notes.of(activation));
-        return ok('open');
-      }),
+    grant: (activation, epoch, overlaps) =>
+      turns.take(notes.of(activation)?.target ?? '', () => grant(activation, epoch, overlaps)),
     stop: ({ target, activation }, graceMs, next) =>
       turns.take(target, () => {
         beingStopped.add(activation);

@@ -68,19 +68,16 @@ export class ProjectSnapshots {
     const near = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
     if (!near.ok) return near;
     const { nextMs, roomBytes } = near.value;
-    if (nextMs > FREEZE_BUDGET_MS) {
-      progress?.({
-        step: 'snapshot',
-        text: `${plan.target} may stand still for about ${seconds(nextMs)} during the snapshot`,
-      });
-    }
+    const text = `${plan.target} may stand still for about ${seconds(nextMs)} during the snapshot`;
+    const long = nextMs > FREEZE_BUDGET_MS && { warnings: [...(rehearsed.warnings ?? []), `${text}.`] };
+    if (long) progress?.({ step: 'snapshot', text });
     const obstacle = whyImmovable(state) ?? whyNoRoomForUndo([state.root, context.directories.releases], roomBytes);
     // An upgrade deletes the old files, so it must be possible to undo it.
     if (obstacle !== null && rehearsed.database?.containers?.upgrades) return refused(obstacle);
     // Only a release that the old version cannot follow is ever undone with its data.
     const isUndone = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = isUndone && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
-    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo });
+    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...long });
   }
 
   backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
@@ -145,7 +142,9 @@ export class ProjectSnapshots {
       const begun = (await packingJobs(context, target)).find(({ takenBy, file }) => takenBy === id && isThere(file));
       if (begun !== undefined) return ok(await backupAt(begun.file));
       const copy = await this.#store.openSnapshot(target, state, signal, { isDurable: true });
-      const copied = copy.ok ? await copy.value.catchUp() : copy;
+      if (!copy.ok) return copy;
+      // While the old version serves, only the freeze makes visitors wait, so it is kept as short as a backup's.
+      const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp());
       if (!copied.ok) return copied;
       const directory = await directoryOf(target, grant.backupRoot);
       const order = { takenBy: id, directory, stateRoot: state.root, copy: snapshotRoot(state) };

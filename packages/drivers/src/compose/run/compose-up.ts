@@ -79,12 +79,16 @@ export async function writeModel(
   await placePrivate(modelFile(project), JSON.stringify(modelForCompose(project.model, addresses, logging)));
 }
 
-/** Returns once the containers have been started. What they need outside `services` must be there already. */
+/**
+ * Returns once the containers have been started. What they need outside `services` must be there already. The service
+ * `doubled` has a container of another model, and gets a second one.
+ */
 export async function composeUp(
   context: ComposeContext,
   project: RunnableProject,
   services: readonly string[],
   signal: AbortSignal,
+  doubled?: string,
 ): Promise<Outcome<'started'>> {
   const { placement, model, redact } = project;
   const safe = await checkMounts(
@@ -97,7 +101,8 @@ export async function composeUp(
   const variables = Object.fromEntries(given.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
   // With `--compatibility`, `_` separates the parts of a container's name. With `-`, two targets could clash.
   const about = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
-  const args = [...about, 'up', '--detach', '--no-deps', '--no-recreate', '--no-build', '--', ...services];
+  const scale = services.flatMap((name) => (name === doubled ? ['--scale', `${name}=2`] : []));
+  const args = [...about, 'up', '--detach', '--no-deps', '--no-recreate', '--no-build', ...scale, '--', ...services];
   // If Compose were killed at once, the engine might still create a container after the caller has removed all.
   const [overdue, done] = [new AbortController(), new AbortController()];
   const giveUp = (): void => void pause(context.timers, FINISH_MS, done.signal).then(() => overdue.abort());

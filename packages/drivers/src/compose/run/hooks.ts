@@ -4,11 +4,11 @@ import { parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { placePrivate, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
-import { unescaped } from '../model.ts';
+import { type ModelService, unescaped } from '../model.ts';
 import { LABEL, privateDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type ExecCommand, type ProjectContainer, succeedsIn } from './engine-api.ts';
-import { mapValues } from './services.ts';
+import { RUN_LABEL } from './services.ts';
 
 const hookSchema = z.object({
   command: z.array(z.string()).default([]),
@@ -21,18 +21,33 @@ type Hook = z.infer<typeof hookSchema>;
 
 const hooksFile = (directory: string): string => join(directory, 'pre-stop.json');
 
-/**
- * Saves each service's hooks, once the containers of other models are gone. Hooks may hold secrets and privileges: in a
- * label, `docker events` would show them, and an image could set them (I11).
- */
-export function savePreStopHooks({ model, placement }: RunnableProject): Promise<void> {
-  const hooks = mapValues(model.services, (service) => service['pre_stop'] ?? []);
-  return placePrivate(hooksFile(placement.privateDirectory), unescaped(JSON.stringify(hooks)));
+/** Two versions of a service may run at once, so its hooks are filed under its digest. */
+const keyOf = ({ labels }: Pick<ModelService, 'labels'>): string => labels?.[RUN_LABEL.digest] ?? '';
+
+async function savedHooks(directory: string): Promise<Readonly<Record<string, readonly Hook[]>>> {
+  const saved = await readIfThere(hooksFile(directory));
+  return z.record(z.string(), z.array(hookSchema)).safeParse(parseJsonOrNull(saved ?? '')).data ?? {};
 }
 
-async function hooksOf(context: ComposeContext, { labels, service }: ProjectContainer): Promise<readonly Hook[]> {
-  const saved = await readIfThere(hooksFile(privateDirectory(context, labels[LABEL.project] ?? '')));
-  return z.record(z.string(), z.array(hookSchema)).safeParse(parseJsonOrNull(saved ?? '')).data?.[service] ?? [];
+/**
+ * Saves each service's hooks, and keeps those of the `existing` containers. Hooks may hold secrets and privileges: in a
+ * label, `docker events` would show them, and an image could set them (I11).
+ */
+export async function savePreStopHooks(
+  { model, placement: { privateDirectory: directory } }: RunnableProject,
+  existing: readonly ProjectContainer[],
+): Promise<void> {
+  const earlier = Object.entries(await savedHooks(directory)).filter(([key]) => existing.map(keyOf).includes(key));
+  const own = Object.values(model.services).map((service) => [
+    keyOf(service),
+    parseJsonOrNull(unescaped(JSON.stringify(service['pre_stop'] ?? []))),
+  ]);
+  await placePrivate(hooksFile(directory), JSON.stringify(Object.fromEntries([...earlier, ...own])));
+}
+
+async function hooksOf(context: ComposeContext, container: ProjectContainer): Promise<readonly Hook[]> {
+  const saved = await savedHooks(privateDirectory(context, container.labels[LABEL.project] ?? ''));
+  return saved[keyOf(container)] ?? [];
 }
 
 /** Runs the hooks in their order. A failure only warns, since a broken hook must not block the commit that mends it. */

@@ -12,7 +12,17 @@ import { labelFilter, readJson, send, type WithEngine } from './engine-api.ts';
 import { mapValues, RUN_LABEL } from './services.ts';
 import type { Resource } from './storage.ts';
 import { readStored, updateStored } from './stored.ts';
-import { assignNumbers, freeSubnets, getsSubnet, ipamOf, overlaps, routedSubnets, writtenIpam } from './subnets.ts';
+import {
+  assignNumbers,
+  freeSubnets,
+  getsSubnet,
+  ipamOf,
+  numbersBeside,
+  overlaps,
+  routedSubnets,
+  type StayingContainers,
+  writtenIpam,
+} from './subnets.ts';
 
 /** Another program may take a subnet between the search and the creation. */
 const SUBNET_ATTEMPTS = 8;
@@ -102,6 +112,7 @@ export async function ensureResources(
   context: ComposeContext,
   model: ComposeModel,
   placement: ProjectPlacement,
+  staying: StayingContainers = { kept: [], spared: undefined },
 ): Promise<Outcome<Addresses>> {
   const left = await removeResources(context, { [LABEL.project]: placement.name }, model);
   if (!left.ok) return left;
@@ -122,7 +133,7 @@ export async function ensureResources(
       const subnet = made.value.find((one) => one.endsWith('/24'));
       if (getsSubnet(network) && subnet !== undefined) subnets[key] = subnet;
     }
-    const numbers = assignNumbers(Object.keys(model.services), earlier.numbers);
+    const numbers = numbersBeside(assignNumbers(Object.keys(model.services), earlier.numbers), subnets, staying);
     return ok(await updateStored(file, addressesSchema, placement, () => ({ subnets, numbers })));
   });
 }

@@ -9,6 +9,8 @@ export const RUN_LABEL = {
   needs: 'idunn.compose.needs',
   /** The paths of its configs and secrets, one on each line. Compose copies some in, and they are no data. */
   given: 'idunn.compose.given',
+  /** It was started beside the container that it replaces. Compose numbers it on, although it is no further one. */
+  successor: 'idunn.compose.successor',
 } as const;
 
 /** How long Docker lets a container stop that has no `stop_grace_period`. */
@@ -23,6 +25,7 @@ export interface RestartPolicy {
 
 interface Deploy {
   readonly replicas?: number;
+  readonly resources?: { readonly reservations?: { readonly devices?: readonly object[] } };
   readonly restart_policy?: { readonly condition?: string; readonly max_attempts?: number };
 }
 

@@ -1,10 +1,12 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
+import { sortGenerations, type WebsiteOverlap, withSuccessorLabel } from '../overlap/generations.ts';
+import { whyMountsUnshared } from '../overlap/mounts.ts';
+import { lateObstacle } from '../overlap/obstacles.ts';
 import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
 import { checkNoFilesMissed } from '../postgres/locate.ts';
 import { seedVolumes } from '../watch/seed.ts';
 import { writeModel } from './compose-up.ts';
-import { keptServices } from './digests.ts';
 import { ContainerFeed } from './feed.ts';
 import { savePreStopHooks } from './hooks.ts';
 import { prepareMounts } from './mounts.ts';
@@ -26,6 +28,7 @@ interface StartRequest {
   readonly orders: StartOrders;
   readonly feed: ContainerFeed;
   readonly signal: AbortSignal;
+  readonly overlap?: WebsiteOverlap;
 }
 
 /** Like `startProject`, for a caller that goes on following the containers. */
@@ -43,14 +46,18 @@ export async function startFollowing(context: ComposeContext, request: StartRequ
 }
 
 async function start(context: ComposeContext, request: StartRequest): Promise<Outcome<StartedProject>> {
-  const { project, feed } = request;
+  const { project, feed, overlap } = request;
   const { model, placement } = project;
   await feed.opened;
   const found = await feed.containers(0);
   if (!found.ok) return found;
-  const kept = keptServices(model, found.value);
-  // C1: the old containers are gone before a file changes or a new container starts.
-  const leaving = found.value.filter(({ service }) => !kept.has(service));
+  const { kept, leaving, spared } = sortGenerations(model, found.value, overlap);
+  if (spared !== undefined && !kept.has(spared.service)) {
+    // A secret or the data may have changed since the trial found no obstacle (C1).
+    const obstacle = await whyMountsUnshared(model, spared.service, [spared.service], overlap?.isShared === true);
+    if (obstacle !== null) return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
+  }
+  // C1: the other old containers are gone before a file changes or a new container starts.
   const removed = await removeContainers(context, placement, leaving, DEFAULT_GRACE_MS);
   if (!removed.ok) return removed;
   const starting = Object.keys(model.services).filter((name) => !kept.has(name));
@@ -60,9 +67,12 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const mounted = await prepareMounts(context, project);
   if (!mounted.ok) return mounted;
   const guarded = await guardNestedMounts(context, model, placement);
-  const addresses = await ensureResources(context, guarded, placement);
+  const addresses = await ensureResources(context, guarded, placement, {
+    kept: found.value.filter((one) => one !== spared && !leaving.includes(one)),
+    spared,
+  });
   if (!addresses.ok) return addresses;
-  await writeModel(context, { ...project, model: guarded }, addresses.value);
-  await savePreStopHooks(project);
-  return new Startup(context, { ...request, kept, ledger: await readLedger(placement) }).run();
+  await writeModel(context, { ...project, model: withSuccessorLabel(guarded, spared) }, addresses.value);
+  await savePreStopHooks(project, found.value);
+  return new Startup(context, { ...request, kept, spared: spared?.id, ledger: await readLedger(placement) }).run();
 }

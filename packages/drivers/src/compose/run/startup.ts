@@ -10,7 +10,7 @@ import { needOf, nextWave, type ServiceProgress, START_LIMITS } from './judge.ts
 import { outlineOf, type ServiceOutline } from './outline.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
 import { type ContainerFinding, StartingContainer } from './starting.ts';
-import { stopContainer } from './stop.ts';
+import { removeContainers, stopContainer } from './stop.ts';
 import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
 import { type ContainerAddress, findAddress } from './website.ts';
 
@@ -44,6 +44,8 @@ export interface Beginning {
   readonly ledger: DataLedger;
   /** The services whose containers run already. */
   readonly kept: ReadonlySet<string>;
+  /** The id of another version's container, which serves meanwhile and is no part of this start. */
+  readonly spared: string | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -78,14 +80,16 @@ export class Startup {
     let [launchedAtMs, told] = [clock.monotonicMs(), ''];
     for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs; ) {
       const containers = await feed.containers(ageMs);
-      const looked = containers.ok ? await this.#look(containers.value) : containers;
+      if (!containers.ok) return containers;
+      const spared = containers.value.find(({ id }) => id === this.#given.spared);
+      const looked = await this.#look(containers.value.filter((one) => one !== spared));
       if (!looked.ok) return looked;
       const failed = this.#services.find((one) => this.#standingOf(one.name) === 'failed' && this.#isRequired(one));
       if (failed !== undefined) return this.#failure(this.#causeOf(failed));
       const wave = nextWave(this.#services, (name) => this.#standingOf(name));
       ageMs = wave.length > 0 ? 0 : READ_AGAIN_MS;
       if (wave.length > 0) {
-        const started = await this.#launch(wave);
+        const started = await this.#launchBeside(spared, wave);
         if (!started.ok) return started;
         launchedAtMs = clock.monotonicMs();
         continue;
@@ -103,18 +107,25 @@ export class Startup {
     return refused(refusal('compose-container-failed', 'The start was interrupted.'));
   }
 
+  /** Compose would start a spared container again that has died, so such a one is removed first. */
+  async #launchBeside(spared: ProjectContainer | undefined, names: readonly string[]): Promise<Outcome<unknown>> {
+    if (spared?.isRunning !== false) return this.#launch(names, spared?.service);
+    const removed = await removeContainers(this.#context, this.#given.project.placement, [spared], 0);
+    return removed.ok ? this.#launch(names, undefined) : removed;
+  }
+
   /** A restart goes on without a container that the engine cannot start, as for a device that a boot has lost (I9). */
-  async #launch(names: readonly string[]): Promise<Outcome<unknown>> {
+  async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
-    const started = await composeUp(this.#context, project, names, signal);
+    const started = await composeUp(this.#context, project, names, signal, doubled);
     if (started.ok) for (const name of names) this.#launched.add(name);
     const isRestart = !orders.isDeployment && !project.placement.isCopy;
     if (started.ok || started.refusal.code !== 'compose-container-failed' || !isRestart || signal.aborted)
       return started;
     const [name = '', ...others] = names;
     if (others.length > 0) {
-      const first = await this.#launch([name]);
-      return first.ok ? this.#launch(others) : first;
+      const first = await this.#launch([name], doubled);
+      return first.ok ? this.#launch(others, doubled) : first;
     }
     if (name === projectOf(project.launch)?.website?.service) return started;
     this.#findings.set(name, { standing: 'failed', text: `did not start. ${started.refusal.reason}` });

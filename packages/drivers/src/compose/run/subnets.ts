@@ -1,5 +1,6 @@
 // Chooses subnets, and the fixed addresses in them. Pure.
 import type { ComposeModel } from '../model.ts';
+import type { ProjectContainer } from './engine-api.ts';
 import { countOf, networkOwnerOf } from './services.ts';
 import type { Resource } from './storage.ts';
 
@@ -13,6 +14,7 @@ const SUBNET_SIZE = 256;
 const SUBNETS_OF_POOL = 1_024;
 /** The fixed addresses end in these numbers. The engine assigns those from 128 on. */
 const FIXED = { from: 2, to: 127 } as const;
+const FIXED_NUMBERS = Array.from({ length: FIXED.to - FIXED.from + 1 }, (_, at) => FIXED.from + at);
 
 interface Range {
   readonly first: number;
@@ -115,9 +117,38 @@ export function assignNumbers(
   earlier: Readonly<Record<string, number>>,
 ): Readonly<Record<string, number>> {
   const kept = Object.entries(earlier).filter(([service]) => services.includes(service));
-  const all = Array.from({ length: FIXED.to - FIXED.from + 1 }, (_, at) => FIXED.from + at);
   // A number that has just been given up stays unused, because a program may still remember it.
-  const free = all.filter((number) => !Object.values(earlier).includes(number));
+  const free = FIXED_NUMBERS.filter((number) => !Object.values(earlier).includes(number));
   const added = services.filter((service) => !Object.hasOwn(earlier, service)).slice(0, free.length);
   return Object.fromEntries([...kept, ...added.map((service, at) => [service, free[at]])]);
+}
+
+type Addressed = Pick<ProjectContainer, 'service' | 'addresses'>;
+
+export interface StayingContainers {
+  readonly kept: readonly Addressed[];
+  /** Another version's container, beside which its service gets a new one. */
+  readonly spared: Addressed | undefined;
+}
+
+/** Corrects the numbers by the containers that stay: a kept one has its service's number, and a spared one has not. */
+export function numbersBeside(
+  assigned: Readonly<Record<string, number>>,
+  subnets: Readonly<Record<string, string>>,
+  { kept, spared }: StayingContainers,
+): Readonly<Record<string, number>> {
+  const numberOf = ({ addresses }: Addressed): number | undefined =>
+    FIXED_NUMBERS.find((number) =>
+      Object.values(subnets).some((subnet) => Object.values(addresses).includes(addressIn(subnet, number))),
+    );
+  const numbers = new Map<string, number | undefined>(Object.entries(assigned));
+  for (const container of kept) numbers.set(container.service, numberOf(container) ?? assigned[container.service]);
+  const taken = spared && numberOf(spared);
+  const free = FIXED_NUMBERS.findLast((number) => ![...numbers.values()].includes(number));
+  return Object.fromEntries(
+    [...numbers].flatMap(([service, number]) => {
+      const own = number === taken ? free : number;
+      return number === undefined || own === undefined ? [] : [[service, own]];
+    }),
+  );
 }

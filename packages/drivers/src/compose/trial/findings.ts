@@ -1,6 +1,6 @@
 // Turns what happened on the copy into the findings of a rehearsal. Pure.
 import type { DatabaseFindings, MigrationRehearsal } from '@idunn/authority';
-import type { Plan } from '@idunn/release';
+import { type Plan, projectOf } from '@idunn/release';
 import { bounded } from '../../state/migration/findings.ts';
 import type { ProjectWrites } from '../watch/status.ts';
 import type { PassedTrial } from './after-start.ts';
@@ -32,7 +32,7 @@ function describeWritten(path: string): string {
 }
 
 export interface TrialSetting {
-  readonly plan: Pick<Plan, 'route'>;
+  readonly plan: Pick<Plan, 'route'> & Partial<Pick<Plan, 'launch'>>;
   readonly changed: readonly string[];
   readonly leftOut: LeftOut;
   /** The machine's paths that were replaced. */
@@ -54,6 +54,7 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     ...data.notes,
   ];
   const hasOldSurvived = old !== null && breaksOld.length === 0;
+  const skipped = projectOf(plan.launch)?.services.find(({ name, isOneOff }) => isOneOff && leftOut.has(name));
   const database: DatabaseFindings = {
     ...NOTHING,
     copiedBytes: data.bytes,
@@ -62,6 +63,8 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     changesState: changes.length > 0,
     changes: bounded(changes),
     breaksOld: bounded(breaksOld),
+    ...(skipped &&
+      plan.route !== null && { unshared: `${skipped.name} did not run on the copy, and may break the old version.` }),
     containers: {
       replaced: bounded(changed),
       ...(missed.length > 0 && { missed: bounded(missed) }),

@@ -4,6 +4,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { projectOf, type RehearsalContract, type ReleaseProgress, type StateContract } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
+import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
 import { abandonedAnonymous } from '../read/abandoned.ts';
@@ -79,7 +80,9 @@ export async function rehearseProject(
     const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };
     const [tried, writes] = await Promise.all([tryInRounds(trial, signal), projectWrites(context, target)]);
     const found = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
-    return found.ok ? ok(withWritesLeftBehind(found.value, target, writes)) : found;
+    if (!found.ok) return found;
+    const judged = await withPauseCause(context, { change, rehearsed: found.value, onCopy: model }, signal);
+    return ok(withWritesLeftBehind(judged, target, writes));
   });
 }
 

@@ -3,19 +3,24 @@ import type { ProjectContract } from '@idunn/release';
 import { nameAmong } from './describe.ts';
 import { type InspectedContainer, serviceOf } from './engine.ts';
 
-/** The container that a command runs in: the named one, else the website's, else the only one. Pure. */
+/**
+ * The container that a command runs in: the named one, else the website's, else the only one. Of two versions of the
+ * website, the one with the id `serving` is chosen. Pure.
+ */
 export function chooseContainer(
   target: string,
   all: readonly InspectedContainer[],
   outline: Pick<ProjectContract, 'services' | 'website'> | null,
   named: string | undefined,
+  serving?: string,
 ): Outcome<InspectedContainer> {
   const services = outline?.services ?? [];
   const lasting = services.filter(({ isOneOff }) => !isOneOff);
   const name = named ?? outline?.website?.service ?? (lasting.length === 1 ? lasting[0]?.name : undefined);
   const ofService = all.filter((one) => serviceOf(one) === name);
   const matching = ofService.length > 0 ? ofService : all.filter((one) => nameAmong(all, one) === name);
-  const running = matching.find(({ State }) => State.Pid > 0);
+  const alive = matching.filter(({ State }) => State.Pid > 0);
+  const running = alive.find(({ Id }) => Id === serving) ?? alive[0];
   if (running !== undefined) return ok(running);
   if (matching.length > 0 || services.some((one) => one.name === name)) {
     const remedy = `Run idunn status ${target} and idunn logs ${target} ${name} to see why.`;

@@ -1,5 +1,6 @@
 import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
 import type { ContainerStatus, ProjectContract } from '@idunn/release';
+import { RUN_LABEL } from '../run/services.ts';
 import { type InspectedContainer, numberOf, serviceOf } from './engine.ts';
 import type { ContainerNote } from './notes.ts';
 
@@ -24,6 +25,15 @@ export const nameAmong = (all: readonly InspectedContainer[], one: InspectedCont
     ? `${serviceOf(one)}-${numberOf(one)}`
     : serviceOf(one);
 
+/** After a deployment, such a container only finishes its requests, and is then meant to end. */
+const hasSuccessor = (all: readonly InspectedContainer[], one: InspectedContainer): boolean =>
+  all.some(
+    (other) =>
+      serviceOf(other) === serviceOf(one) &&
+      numberOf(other) > numberOf(one) &&
+      other.Config.Labels?.[RUN_LABEL.successor] !== undefined,
+  );
+
 /** A line for each container, and for each service without one. `found` is `null` if the engine is silent. Pure. */
 export function describeContainers(
   found: readonly NotedContainer[] | null,
@@ -32,7 +42,12 @@ export function describeContainers(
   const all = (found ?? []).map(({ container }) => container);
   const lacking = (now.outline?.services ?? []).filter(({ name }) => !all.some((one) => serviceOf(one) === name));
   return [
-    ...(found ?? []).map((one) => describe(nameAmong(all, one.container), one, now)),
+    ...(found ?? []).map((one) => {
+      const status = describe(nameAmong(all, one.container), one, now);
+      return now.isSettled && hasSuccessor(all, one.container)
+        ? { ...status, isWebsite: false, trouble: null }
+        : status;
+    }),
     ...lacking.map(({ name, isOneOff }): ContainerStatus => {
       const trouble = found !== null && now.isSettled && !isOneOff ? 'is missing' : null;
       return { ...outlined(name, now), state: found === null ? 'unknown' : 'absent', trouble };

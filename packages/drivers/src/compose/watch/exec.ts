@@ -7,6 +7,7 @@ import { call, textOf } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';
 import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { kernelFile } from '../../system/memory.ts';
+import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { chooseContainer } from './choose.ts';
 import { inspect, liveContainers, readJson } from './engine.ts';
@@ -34,7 +35,9 @@ const execTicket = (runtime: string, run: string): string => join(runtime, 'proj
 export async function startProjectExec(context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> {
   const { target, command, terminal, run } = orders;
   const all = await liveContainers(context, target);
-  const chosen = all.ok ? chooseContainer(target, all.value, projectOf(orders.launch), orders.container) : all;
+  if (!all.ok) return all;
+  const serving = websiteContainerOf(storedNote(context.directories.runtime, orders.activation.activation));
+  const chosen = chooseContainer(target, all.value, projectOf(orders.launch), orders.container, serving);
   if (!chosen.ok) return chosen;
   const body = {
     Cmd: command.length === 0 ? SHELL : command,

@@ -2,15 +2,27 @@ import { appendFileSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type LogLimits, rotateIfLarge } from '../../runtime/activations/log-file.ts';
 import { containerLaunch } from '../../runtime/activations/log-names.ts';
-import { appendSpans, type LogSpan, writeSpans } from '../../runtime/activations/log-times.ts';
-import { type InspectedContainer, numberOf, serviceOf } from './engine.ts';
+import { appendSpans, type LogSpan, notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
+import type { ComposeContext } from '../context.ts';
+import { RUN_LABEL } from '../run/services.ts';
+import { type InspectedContainer, inspect, numberOf, serviceOf } from './engine.ts';
 import { type ContainerLine, millisecondsOf } from './log-lines.ts';
 
 /** A container's log lies among those of the target's launches, with its service in the place of a process. */
 export function logFileOf(logs: string, target: string, container: InspectedContainer): string {
   const service = serviceOf(container).replaceAll(/[^\w.-]/g, '_') || '_';
-  const launch = containerLaunch(numberOf(container), container.Id);
+  const number = container.Config.Labels?.[RUN_LABEL.successor] === undefined ? numberOf(container) : 1;
+  const launch = containerLaunch(number, container.Id);
   return join(logs, target, service === 'main' ? `${launch}.log` : `${launch}@${service}.log`);
+}
+
+/** `logs` shows the log that was begun last. A container that has outlived its successor must be that one again. */
+export async function renewLog(context: ComposeContext, target: string, id: string): Promise<void> {
+  const found = await inspect(context, id);
+  if (!found.ok || found.value === null) return;
+  const file = logFileOf(context.directories.logs, target, found.value);
+  const [first, ...rest] = notedSpans(file);
+  if (first !== undefined) writeSpans(file, [{ ...first, fromMs: Math.floor(context.clock.wallMs()) }, ...rest]);
 }
 
 /** Appends lines that are redacted already, with their times. It is synchronous, so a reader sees both. */

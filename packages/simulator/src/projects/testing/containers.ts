@@ -1,6 +1,8 @@
 import type { LaunchRequest } from '@idunn/authority';
 import type { Digest } from '@idunn/kernel';
 import type { Process } from '../../world/process.ts';
+import type { SimulatedProject } from '../../world/project-plan.ts';
+import { say } from '../../world/say.ts';
 import type { World } from '../../world/world.ts';
 
 /** The `worker` differs in each release, and the `database` in none. Both write for as long as they run. */
@@ -21,6 +23,7 @@ interface Container {
  */
 export class SimulatedContainers {
   readonly #world: World;
+  readonly #mayOverlap: boolean;
   #containers: readonly Container[] = [];
   /** The last launch whose gate was opened. */
   #owner: Process | null = null;
@@ -33,7 +36,8 @@ export class SimulatedContainers {
   readonly starts: string[] = [];
   restores = 0;
 
-  constructor(world: World) {
+  constructor(world: World, { isShareable, trial }: SimulatedProject) {
+    this.#mayOverlap = isShareable === true && trial === undefined;
     this.#world = world;
   }
 
@@ -49,6 +53,17 @@ export class SimulatedContainers {
     return this.#owner?.alive === true;
   }
 
+  /** A grant with overlap stops what differs, but no website. A launch that has had the lease gets it back. */
+  takeOver(process: Process, epoch: number): void {
+    if (!process.alive || (process.granted ?? 0) >= epoch) return;
+    this.stop(this.launches.get(process.id)?.release);
+    this.#owner = process;
+    if (process.gate !== 'passed') return;
+    process.granted = epoch;
+    this.#startMissing(process);
+    say(this.#world, process, 'active');
+  }
+
   /** Starts what is missing, once for each launch that has passed its gate. */
   start(process: Process): void {
     const launch = this.launches.get(process.id);
@@ -56,6 +71,14 @@ export class SimulatedContainers {
     this.#opened.add(process.id);
     this.#owner = process;
     if (launch.runsOneOffs) this.starts.push(`migrate ${process.ref}`);
+    const websites = [...this.#world.processes.values()].filter(({ running }) => running).length;
+    if (websites > (this.#mayOverlap ? 2 : 1)) this.violations.push(`C1: ${websites} websites ran at once`);
+    this.#startMissing(process);
+  }
+
+  #startMissing({ id }: Process): void {
+    const launch = this.launches.get(id);
+    if (launch === undefined) return;
     for (const service of SERVICES) {
       const configuration = configurationOf(service, launch.release);
       const others = this.#living().filter((one) => one.service === service);
@@ -79,8 +102,9 @@ export class SimulatedContainers {
     if (this.#owner?.alive === true) this.#world.end(this.#owner, false);
   }
 
-  backUp(file: string): void {
-    if (this.running.includes('worker')) this.violations.push('C1: a changed container ran on after the snapshot');
+  backUp(file: string, overlaps: boolean): void {
+    if (!overlaps && this.running.includes('worker'))
+      this.violations.push('C1: a changed container ran on after the snapshot');
     if (!this.#ranAfter.has(file)) this.#ranAfter.set(file, this.running);
   }
 

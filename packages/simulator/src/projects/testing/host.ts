@@ -18,7 +18,7 @@ const UPGRADE = {
   containers: { replaced: [], notes: [], hasOldSurvived: false, upgrades: [{ service: 'database', from: 1, to: 2 }] },
 };
 
-function findingsOf({ trial }: SimulatedProject, hasIncumbent: boolean): DatabaseFindings {
+function findingsOf({ trial, isShareable }: SimulatedProject, hasIncumbent: boolean): DatabaseFindings {
   return {
     copiedBytes: 0,
     copyMs: 0,
@@ -29,6 +29,8 @@ function findingsOf({ trial }: SimulatedProject, hasIncumbent: boolean): Databas
     breaksOld: trial === 'breaks-old' && hasIncumbent ? ['its website fails on the migrated copy'] : [],
     breaksNew: [],
     ...(trial === 'untried' && { untried: 'it needs the network' }),
+    ...(!isShareable && { unshared: 'its website writes to a volume' }),
+    containers: { replaced: [], notes: [], hasOldSurvived: trial === undefined && hasIncumbent },
     ...(trial === 'upgrades' && hasIncumbent && UPGRADE),
   };
 }
@@ -61,8 +63,10 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
     channel: {
       ...channel,
       async grant(activation, grant) {
-        const delivered = await channel.grant(activation, grant);
         const process = world.processes.get(activation);
+        if (grant.overlaps && process !== undefined)
+          await life.effect('take-containers', () => containers.takeOver(process, grant.epoch));
+        const delivered = await channel.grant(activation, grant);
         if (delivered.ok && process !== undefined)
           await life.effect('start-containers', () => containers.start(process));
         return delivered;
@@ -81,7 +85,7 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
       },
       async backUp(...asked) {
         const taken = await migration.backUp(...asked);
-        if (taken.ok) containers.backUp(taken.value.file);
+        if (taken.ok) containers.backUp(taken.value.file, asked[0].overlap === true);
         return taken;
       },
     },

@@ -16,7 +16,7 @@ export function projectRun(project: SimulatedProject, scenario: Partial<Scenario
   let made: ProjectWorld | undefined;
   let old: SimulatedOldProject | undefined;
   const hosts: Broken['hosts'] = (ports, world, life) => {
-    made ??= { world, project, containers: new SimulatedContainers(world) };
+    made ??= { world, project, containers: new SimulatedContainers(world, project) };
     old ??= project.takeOver && new SimulatedOldProject(made);
     const own = withContainers(made, life, ports);
     const local = old?.around(life, own) ?? own;
@@ -39,6 +39,16 @@ export function projectRun(project: SimulatedProject, scenario: Partial<Scenario
         ...containers.running.toSorted(),
         ...(old?.isRunning ? ['old'] : []),
       ].join(' ');
+    },
+    /** How often the last website that ran has ended. */
+    gaps(): number {
+      const websites = new Set<string>();
+      let gaps = 0;
+      for (const entry of world.ledger.entries) {
+        if (entry.kind === 'ran') websites.add(entry.activation);
+        if (entry.kind === 'ended' && websites.delete(entry.activation) && websites.size === 0) gaps += 1;
+      }
+      return gaps;
     },
     violations: (): readonly string[] => [
       ...containers.violations,

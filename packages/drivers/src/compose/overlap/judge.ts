@@ -1,0 +1,143 @@
+// After a trial, looks at the live project for a cause to pause its website.
+import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
+import { digestJson, type Refusal } from '@idunn/kernel';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
+import { stateOf } from '../../state/backups/stores.ts';
+import { bounded } from '../../state/migration/findings.ts';
+import { kernelFile } from '../../system/memory.ts';
+import type { ComposeContext } from '../context.ts';
+import { controlOf, processesOf } from '../data/freezer.ts';
+import type { ComposeModel } from '../model.ts';
+import { livePlacement } from '../names.ts';
+import type { RunnableProject } from '../ports.ts';
+import { keptServices } from '../run/digests.ts';
+import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
+import { listensOutward } from '../run/listeners.ts';
+import { mountsInData } from '../run/mounts.ts';
+import { prepareProject } from '../run/prepare.ts';
+import { RUN_LABEL } from '../run/services.ts';
+import { below } from '../run/storage.ts';
+import { trackedAt } from '../run/tracked.ts';
+import { whyDatabase, whyInUse, whyMountsUnshared } from './mounts.ts';
+import { describeCause, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
+
+interface FinishedTrial {
+  readonly change: StateChange;
+  readonly rehearsed: MigrationRehearsal;
+  /** The new model at the copy, whose data is as the trial has left it. */
+  readonly onCopy: ComposeModel;
+}
+
+type Incumbent = NonNullable<StateChange['incumbent']>;
+
+/** Sets `unshared` in the findings, unless the old website can serve until the new one is healthy. */
+export async function withPauseCause(
+  context: ComposeContext,
+  trial: FinishedTrial,
+  signal: AbortSignal,
+): Promise<MigrationRehearsal> {
+  const { change, rehearsed } = trial;
+  const [{ plan, incumbent }, { database }] = [change, rehearsed];
+  if (incumbent === undefined || plan.route === null || database === undefined) return rehearsed;
+  const cause = whyNotPlanned(change, incumbent, database) ?? (await whyNotLive(context, trial, incumbent, signal));
+  if (cause === null) return rehearsed;
+  return { ...rehearsed, database: { ...database, unshared: bounded([describeCause(cause)]).join() } };
+}
+
+function whyNotPlanned({ plan }: StateChange, { plan: old }: Incumbent, database: DatabaseFindings): PauseCause | null {
+  if ([plan, old].some(({ rollout }) => rollout.strategy === 'stop-then-start')) {
+    return { because: 'the new or the live version has rollout.strategy = "stop-then-start" in its binding' };
+  }
+  const [after, before] = [plan, old].map(({ launch }) => projectOf(launch)?.website?.service);
+  return after === before ? whyUnproven(database) : { because: 'another container becomes the website' };
+}
+
+const unread = ({ reason }: Refusal): PauseCause => ({
+  because: `Idunn could not look at the live project: ${reason.replace(/\.$/, '')}`,
+});
+
+/** The live containers tell what is replaced. The two models do not, because both are read with today's secrets. */
+async function whyNotLive(
+  context: ComposeContext,
+  { change: { plan, release }, onCopy }: FinishedTrial,
+  incumbent: Incumbent,
+  signal: AbortSignal,
+): Promise<PauseCause | null> {
+  const [{ target, launch }, state] = [plan, stateOf(plan)];
+  const placement = livePlacement(context, target, state);
+  const [next, old, found] = await Promise.all([
+    prepareProject(context, { target, release, launch }, placement, signal),
+    prepareProject(context, { target, release: incumbent.release, launch: incumbent.plan.launch }, placement, signal),
+    containersOf(context, placement.name),
+  ]);
+  if (!next.ok) return unread(next.refusal);
+  if (!old.ok) return unread(old.refusal);
+  if (!found.ok) return unread(found.refusal);
+  const [{ model }, website] = [next.value, projectOf(launch)?.website?.service ?? ''];
+  const running = found.value.filter(({ isRunning }) => isRunning);
+  const serving = running.findLast(({ service }) => service === website);
+  if (serving === undefined) return { because: `${website} does not run now` };
+  // An earlier website may still be finishing its requests.
+  const isEarlier = (one: ProjectContainer): boolean =>
+    one.service === website && one !== serving && serving.labels[RUN_LABEL.successor] !== undefined;
+  const kept = keptServices(
+    model,
+    found.value.filter((one) => !isEarlier(one)),
+  );
+  const starting = Object.keys(model.services).filter((name) => !kept.has(name));
+  const others = running.filter(({ service }) => service !== website);
+  // A worker has always written beside the website. A second website or a one-off container has not.
+  const newcomers = starting.filter((name) => !others.some(({ service }) => service === name));
+  const ports = [launch, incumbent.plan.launch].flatMap((one) => projectOf(one)?.ports ?? []);
+  const ofModel = whyNotSideBySide({
+    website,
+    before: old.value.model,
+    after: model,
+    isReplaced: !kept.has(website),
+    hasOtherPort: ports.some(({ service }) => service === website),
+    programs: programsOf(serving),
+    neighbours: await Promise.all(others.map((one) => neighbourOf(one, kept))),
+  });
+  // The advice to set `shared_writers` comes last, so that it is given only where it helps.
+  return (
+    ofModel ??
+    (await whyFilesChange(context, website, [old.value, next.value])) ??
+    (await whyDatabase(onCopy, website, starting)) ??
+    (await whyDatabase(
+      model,
+      website,
+      starting.filter((name) => !newcomers.includes(name)),
+    )) ??
+    (await whyInUse(model, website, newcomers, pidsOf(serving))) ??
+    whyMountsUnshared(model, website, newcomers, state.project?.sharedWriters === true)
+  );
+}
+
+const pidsOf = ({ id, service, pid }: ProjectContainer): readonly number[] =>
+  processesOf({ id, service, pid, control: controlOf(pid, id) });
+
+const programsOf = (container: ProjectContainer): readonly string[] =>
+  pidsOf(container).map((pid) => kernelFile(`/proc/${pid}/comm`).trim());
+
+async function neighbourOf(container: ProjectContainer, kept: ReadonlySet<string>): Promise<Neighbour> {
+  const { service, pid } = container;
+  return { service, isKept: kept.has(service), listens: await listensOutward(pid), programs: programsOf(container) };
+}
+
+/** Both containers would mount the same directory, so the old one would run on the new files. */
+async function whyFilesChange(
+  context: ComposeContext,
+  website: string,
+  projects: readonly [old: RunnableProject, next: RunnableProject],
+): Promise<PauseCause | null> {
+  const trees = projects.map(({ release }) => context.artifactPath(release, PROJECT_ARTIFACTS.tree));
+  for (const inTree of mountsInData(projects[0], [website]).flatMap(({ path }) => below('files', path) ?? [])) {
+    const [before, after] = await Promise.all(
+      trees.map(async (tree) => digestJson([...(await trackedAt(tree, inTree))])),
+    );
+    if (before === after) continue;
+    const because = `this deployment changes ./${inTree}, which ${website} has mounted`;
+    return { because, remedy: 'COPY that into the image' };
+  }
+  return null;
+}

@@ -1,0 +1,124 @@
+// Why the old website cannot serve while the new version starts. Pure.
+import type { DatabaseFindings } from '@idunn/authority';
+import type { ComposeModel, ModelService } from '../model.ts';
+import { digestOf } from '../run/digests.ts';
+import { conditionsOf, countOf, deployOf, joinedBy, lendersOf, volumesFrom } from '../run/services.ts';
+
+export interface PauseCause {
+  /** Follows the word "because". */
+  readonly because: string;
+  /** Follows "To avoid it,". Without it, nothing in the project's files would help, or the cause is a passing one. */
+  readonly remedy?: string;
+}
+
+export const describeCause = ({ because, remedy }: PauseCause): string =>
+  remedy === undefined ? `${because}.` : `${because}. To avoid it, ${remedy}.`;
+
+export const lateObstacle = ({ because }: PauseCause): string =>
+  `The new container can no longer start beside the old one, because ${because}. Deploy again.`;
+
+export function whyUnproven({ untried, breaksOld, changesState, containers }: DatabaseFindings): PauseCause | null {
+  if (containers?.upgrades !== undefined) return { because: 'the database is upgraded' };
+  if (breaksOld.length > 0) {
+    const remedy = 'migrate in two deployments: first add what is new, and then drop what the old version needs';
+    return { because: 'the old version fails on the data that the new one leaves', remedy };
+  }
+  if (containers?.hasOldSurvived === true || !changesState) return null;
+  const because = 'no trial has shown that the old version works on the data that the new one leaves';
+  return untried === undefined
+    ? { because }
+    : { because, remedy: 'remove what keeps the project from running on a copy' };
+}
+
+/** A running container of another service than the website. */
+export interface Neighbour {
+  readonly service: string;
+  readonly isKept: boolean;
+  /** Other containers can connect to it. */
+  readonly listens: boolean;
+  /** The names of its processes. */
+  readonly programs: readonly string[];
+}
+
+export interface WebsiteChange {
+  readonly website: string;
+  /** The live model and the next, at the live placement. */
+  readonly before: ComposeModel;
+  readonly after: ComposeModel;
+  readonly isReplaced: boolean;
+  /** The router publishes a second port of the website. */
+  readonly hasOtherPort: boolean;
+  /** The names of the website's processes. */
+  readonly programs: readonly string[];
+  readonly neighbours: readonly Neighbour[];
+}
+
+const PROXY = /^(?:nginx|openresty|haproxy|varnishd|caddy|traefik)$/;
+/** These proxies look a name up once, at their start. */
+const REMEMBERS_ADDRESSES = /^(?:nginx|openresty|haproxy|varnishd)$/;
+/** So does Apache, but it mostly runs PHP, as in phpMyAdmin. */
+const APACHE = /^(?:httpd|apache2)$/;
+
+export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
+  const { website, before, after, isReplaced, hasOtherPort, neighbours } = change;
+  const server = neighbours.find(({ isKept, listens }) => listens && !isKept)?.service;
+  if (server !== undefined) {
+    const because = `${server} is replaced, and it is a server that ${website} may need`;
+    const remedy = `remove ${website} if it is only a proxy, and name your app with idunn up --website CONTAINER:PORT`;
+    return change.programs.some((name) => PROXY.test(name)) ? { because, remedy } : { because };
+  }
+  if (!isReplaced) return null;
+  const single = hasOtherPort ? 'a second published port' : (singleIn(after, website) ?? singleIn(before, website));
+  if (single !== undefined) {
+    const because = `${website} has ${single}, which rules out a second container`;
+    return { because, remedy: 'take that out of the compose file' };
+  }
+  if (attachmentsOf(before, website) !== attachmentsOf(after, website)) {
+    return { because: `this deployment changes the volumes or networks of ${website}` };
+  }
+  const proxy = neighbours.find((one) => mayRememberAddress(change, one))?.service;
+  if (proxy === undefined) return null;
+  const because = `${proxy} may remember the address of ${website}, and a second container has another`;
+  return { because, remedy: `remove ${proxy} if it is only a proxy, or give it a network without ${website}` };
+}
+
+/** Idunn cannot read a proxy's configuration, so any that could have looked the website up counts. */
+function mayRememberAddress({ website, after }: WebsiteChange, { service, listens, programs }: Neighbour): boolean {
+  const networksOf = (name: string) => Object.keys(after.services[name]?.networks ?? { default: null });
+  const isNear = networksOf(service).some((network) => networksOf(website).includes(network));
+  // One that the website waits for has started before the website had an address.
+  if (!listens || !isNear || conditionsOf(after, website).has(service)) return false;
+  const isDependant = conditionsOf(after, service).has(website);
+  return programs.some((name) => REMEMBERS_ADDRESSES.test(name) || (isDependant && APACHE.test(name)));
+}
+
+/** What only one container of the service can have at a time. */
+function singleIn(model: ComposeModel, name: string): string | undefined {
+  const service = model.services[name] ?? {};
+  const isFixed = (options: Readonly<Record<string, unknown>> | null): boolean =>
+    ['ipv4_address', 'ipv6_address', 'mac_address'].some((key) => options?.[key] !== undefined);
+  const others = Object.values(model.services);
+  const features: Readonly<Record<string, boolean>> = {
+    replicas: countOf(service) !== 1,
+    'a UDP port': (service.ports ?? []).length > 0,
+    'a network_mode': service.network_mode !== undefined,
+    'a fixed address': [service, ...Object.values(service.networks ?? {})].some(isFixed),
+    'access to devices': hasDevices(service),
+    'a shared namespace': joinedBy(service).length > 0 || others.flatMap(joinedBy).includes(name),
+    'mounts shared by volumes_from': volumesFrom(service).length > 0 || others.flatMap(lendersOf).includes(name),
+  };
+  return Object.keys(features).find((feature) => features[feature]);
+}
+
+const hasDevices = (service: ModelService): boolean =>
+  ['devices', 'gpus', 'privileged', 'device_cgroup_rules'].some((key) => Boolean(service[key])) ||
+  deployOf(service).resources?.reservations?.devices !== undefined;
+
+/** The engine cannot change a network or volume under a container. A new volume may need the old container's files. */
+function attachmentsOf(model: ComposeModel, name: string): string {
+  const { networks = {}, volumes = [] } = model.services[name] ?? {};
+  return digestOf([
+    Object.keys(networks).map((key) => model.networks?.[key]),
+    volumes.map(({ source = '', target, read_only: isReadOnly }) => [target, isReadOnly, model.volumes?.[source]]),
+  ]);
+}
