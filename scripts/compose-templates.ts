@@ -1,11 +1,14 @@
-// Counts the compose templates that planning accepts, of those that `docker compose config` accepts. It needs Compose
-// and bubblewrap, and no engine. Usage: npm run compose-templates -- CHECKOUT…
+// Counts the compose templates that planning accepts: of all Coolify's, and of those of Dokploy's that Compose accepts.
+// It needs Compose and bubblewrap, and no engine. Usage: npm run compose-templates -- [--shard I/N] CHECKOUT…
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { findBubblewrap } from '@idunn/drivers';
 import { Compose, outlineProject, surveyProject } from '@idunn/drivers/compose';
+import { folderUse } from '@idunn/init';
 import * as kernel from '@idunn/kernel';
 import {
   createLocalReleaseService,
@@ -14,6 +17,7 @@ import {
   type SourcePort,
   stagePaths,
   stagesDirectory,
+  templateRequestIn,
 } from '@idunn/release';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 
@@ -93,12 +97,19 @@ const release = createLocalReleaseService({
   ids: kernel.randomIds,
 });
 
-async function bind(variables: Template['variables'], grants: readonly string[]): Promise<kernel.Outcome<unknown>> {
+async function bind(
+  variables: Template['variables'],
+  grants: readonly string[],
+  website?: string,
+): Promise<kernel.Outcome<unknown>> {
   const lines = [
     `schema = "idunn.binding/v1"\ntarget = "${TARGET}"`,
     `[source]\norigin = "/template"\nref = "refs/heads/main"\nminimum_revision = "${COMMIT}"`,
     `[state]\nroot = "${join(root, 'data')}"`,
     `[compose]\ngrants = ${JSON.stringify(grants)}`,
+    ...(website === undefined
+      ? []
+      : [`website = "${website}"\n[route]\nlisten = { host = "127.0.0.1", port = 18999 }`]),
     '[environment]',
     ...Object.entries(variables).map(([name, text]) => `${name} = { text = ${JSON.stringify(text)} }`),
   ];
@@ -108,20 +119,36 @@ async function bind(variables: Template['variables'], grants: readonly string[])
   return read;
 }
 
-/** Answers as the first `up` would: a value for each required variable, and each grant. It has no route. */
+/** Answers as the first `up` would: a value for each required variable, each grant, and a template's website. */
 async function plan(template: Template, variables: Record<string, string>): Promise<kernel.Outcome<unknown>> {
   current = template;
+  try {
+    // In a plain folder, the command reads the file before the server does.
+    folderUse({ files: Object.keys(template.files) }, (path) => template.files[path]);
+  } catch (error) {
+    return kernel.refused(kernel.refusal('compose-invalid', `in a folder: ${kernel.messageOf(error)}`));
+  }
   const bound = await bind(variables, []);
   const survey = bound.ok ? await release.surveyProject({ target: TARGET }, signal) : bound;
   if (!survey.ok) return survey;
   const required = survey.value.unsetVariables.filter((one) => one.required && !variables[one.name]);
   for (const { name } of required) variables[name] = madeUp(name);
+  if (required.length > 0) console.log(`  ${template.name} asks for ${required.map(({ name }) => name).join(', ')}`);
   if (required.length > 0) return plan(template, variables);
-  const granted = await bind(
-    variables,
-    survey.value.neededGrants.map(({ grant }) => grant),
-  );
-  return granted.ok ? release.plan({ target: TARGET }, signal) : granted;
+  const grants = survey.value.neededGrants.map(({ grant }) => grant);
+  const [website, ...others] = survey.value.template?.websites ?? [];
+  if (others.length > 0)
+    console.log(`  ${template.name} gets a domain for ${website}, and none for ${others.join(', ')}`);
+  const attempt = async (): Promise<kernel.Outcome<unknown>> => {
+    const granted = await bind(variables, grants, website);
+    return granted.ok ? release.plan({ target: TARGET }, signal) : granted;
+  };
+  const planned = await attempt();
+  const request = planned.ok ? null : templateRequestIn(planned.refusal);
+  if (request === null) return planned;
+  // The daemon would now add these to the binding.
+  for (const name of [...request.generated, ...Object.keys(request.addresses)]) variables[name] = 'example';
+  return attempt();
 }
 
 /** Planning runs Compose, so only a refused template needs this second opinion. */
@@ -131,22 +158,25 @@ function isAcceptedByCompose(program: string, { files }: Template, env: Record<s
   return spawnSync(program, ['--project-name', TARGET, 'config'], { cwd, env: { HOME: root, ...env } }).status === 0;
 }
 
+const { values, positionals } = parseArgs({ options: { shard: { type: 'string' } }, allowPositionals: true });
+const [shard = 1, shards = 1] = values.shard?.split('/').map(Number) ?? [];
+
 try {
   const program = valueOf(await compose.find());
   console.log(spawnSync(program, ['version'], { encoding: 'utf8' }).stdout.trim());
-  for (const checkout of process.argv.slice(2)) {
-    const templates = templatesIn(checkout);
+  for (const checkout of positionals) {
+    const templates = templatesIn(checkout).filter((_, at) => at % shards === shard - 1);
     const counts = { valid: 0, planned: 0 };
     for (const template of templates) {
       const variables = { ...template.variables };
       const planned = await plan(template, variables);
-      if (!planned.ok && !isAcceptedByCompose(program, template, variables)) continue;
+      if (!planned.ok && !template.isForCoolify && !isAcceptedByCompose(program, template, variables)) continue;
       counts.valid += 1;
       if (planned.ok) counts.planned += 1;
       else console.log(`  ${template.name}: ${planned.refusal.reason}`);
     }
     console.log(
-      `${checkout}: ${templates.length} templates, Compose accepts ${counts.valid}, planning ${counts.planned}`,
+      `${checkout}: ${templates.length} templates, ${counts.valid} count, planning accepts ${counts.planned}`,
     );
   }
 } finally {

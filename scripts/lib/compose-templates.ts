@@ -1,4 +1,4 @@
-// Reads the compose templates of coollabsio/coolify and Dokploy/templates, with the variables that each tool sets.
+// Reads the compose templates of coollabsio/coolify and Dokploy/templates. Only Dokploy's get variables here.
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
@@ -7,13 +7,11 @@ export interface Template {
   /** By their name in the repository that the template stands for. */
   readonly files: Readonly<Record<string, string>>;
   readonly variables: Readonly<Record<string, string>>;
+  /** Idunn must plan it as it is, even if Compose alone refuses it. */
+  readonly isForCoolify?: true;
 }
 
-const captured = (text: string, pattern: RegExp): string[] => [
-  ...new Set(Array.from(text.matchAll(pattern), ([, first = '']) => first)),
-];
-
-/** Both tools make up passwords and domains. Here any value of the right form will do. */
+/** Any value of the right form will do. */
 export const madeUp = (name: string): string => (/port/i.test(name) ? '18080' : 'example');
 
 /** Tells the two repositories apart by their layout. */
@@ -23,16 +21,12 @@ export const templatesIn = (checkout: string): readonly Template[] =>
     ...globSync(join(checkout, 'blueprints/*/docker-compose.y{a,}ml')).map(ofDokploy),
   ].toSorted((one, other) => one.name.localeCompare(other.name));
 
-/** Coolify declares the named volumes itself, and so does the override file here. */
-function ofCoolify(file: string): Template {
-  const text = readFileSync(file, 'utf8');
-  const volumes = captured(text, /^\s+- ["']?([\w][\w.-]+):\//gm).map((name) => [name, {}]);
-  return {
-    name: basename(file).replace(/\.ya?ml$/, ''),
-    files: { 'compose.yaml': text, 'compose.override.yaml': JSON.stringify({ volumes: Object.fromEntries(volumes) }) },
-    variables: Object.fromEntries(captured(text, /\b(SERVICE_\w+)/g).map((name) => [name, madeUp(name)])),
-  };
-}
+const ofCoolify = (file: string): Template => ({
+  name: basename(file).replace(/\.ya?ml$/, ''),
+  files: { 'compose.yaml': readFileSync(file, 'utf8') },
+  variables: {},
+  isForCoolify: true,
+});
 
 /** `template.toml` has the variables as a table or as a list. Their values may name its `[variables]`. */
 function ofDokploy(file: string): Template {

@@ -174,6 +174,9 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     surveyProject: call('surveyProject'),
     /** Edits the binding of a Compose project, and deploys nothing. */
     changeProject: call('changeProject'),
+    pasteProject: call('pasteProject'),
+    readProject: call('readProject'),
+    editProject: call('editProject'),
     discardProject: call('discardProject'),
     /** Edits `[environment]` of the binding, and deploys nothing. */
     changeVariables: call('changeVariables'),

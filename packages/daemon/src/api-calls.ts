@@ -41,7 +41,7 @@ import type { Drivers } from './drivers.ts';
 import { ExecRegistry } from './exec/registry.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import { appStatus, previewStatus } from './fleet/apps.ts';
+import { appStatus, previewStatus, sourceStatus } from './fleet/apps.ts';
 import { plannedPolicy } from './fleet/planned-policy.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
@@ -145,7 +145,11 @@ export function apiParts(
       }
       return found;
     },
-    appOf: (target) => ({ ...appStatus(fleet.last.fleet, target), ...previewStatus(fleet.last.fleet, target) }),
+    appOf: (target) => ({
+      ...appStatus(fleet.last.fleet, target),
+      ...previewStatus(fleet.last.fleet, target),
+      ...sourceStatus(fleet.last.fleet, target),
+    }),
     isImage: (target) => fleet.last.fleet.bindings.get(target)?.binding.source.image !== undefined,
     subjectOf: (target, commit) => drivers.subjects.of(target, commit),
     async version() {

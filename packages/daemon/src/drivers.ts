@@ -56,6 +56,7 @@ import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { whyDashboardName } from './page/domain-record.ts';
+import { planWithTemplate } from './project-binding/template.ts';
 import { imagesOn } from './registry/images.ts';
 import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
@@ -225,7 +226,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     return readable.ok ? planned : readable;
   };
   const planAny: typeof local.planAny = async (request, signal) => {
-    const planned = await checkedPlan(request, signal);
+    const planned = await planWithTemplate(context, request.target, () => checkedPlan(request, signal));
     if (!planned.ok || request.retained !== undefined) return planned;
     const plan = await withBuildSecrets(context, planned.value.plan, (secret) => readSecret(secret, secrets));
     return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;

@@ -1,11 +1,13 @@
-import { randomBytes } from 'node:crypto';
+import { createHmac, randomBytes, randomInt } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { SecretGrant } from '@idunn/release';
+import { type GeneratedForm, generatedFormOf, type SecretGrant } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import { admittedSecrets } from './replicas.ts';
+import { settingOf } from './variables/settings.ts';
 
 /** Rails wants 64 characters, and Django 50. */
-const GENERATED_BYTES = 32;
+const USUAL_FORM: GeneratedForm = { kind: 'bytes', encoding: 'hex', count: 32 };
+const TOKEN_LIFE_SECONDS = 100 * 365 * 86_400;
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
 
 /**
@@ -13,7 +15,7 @@ const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it 
  * that the admitted release started with: if that value is lost, an operator must decide.
  */
 export async function generateSecrets(
-  { fleet, secrets, store }: Pick<DaemonContext, 'fleet' | 'secrets' | 'store'>,
+  { fleet, secrets, store, machine }: Pick<DaemonContext, 'fleet' | 'secrets' | 'store' | 'machine'>,
   target: string,
   needed: readonly SecretGrant[],
 ): Promise<Outcome<unknown>> {
@@ -28,12 +30,40 @@ export async function generateSecrets(
   for (const [owner, own] of Map.groupBy(marked, (one) => one.owner)) {
     const used = await admittedSecrets(store, owner);
     const names = new Set(own.map(({ name }) => name).filter((name) => used.every((one) => one.name !== name)));
-    const values = [...names].map((name) => ({
-      name,
-      bytes: Buffer.from(randomBytes(GENERATED_BYTES).toString('hex')),
-    }));
+    const binding = fleet.last.fleet.bindings.get(owner)?.binding;
+    const forms = [...names].map((name) => ({ name, form: (binding?.compose && generatedFormOf(name)) ?? USUAL_FORM }));
+    const values = forms.flatMap(({ name, form }) =>
+      form.kind === 'token' ? [] : { name, bytes: Buffer.from(randomValue(form)) },
+    );
     const added = values.length === 0 ? ok(null) : await secrets.add(owner, values, IDUNN);
     if (!added.ok) return added;
+    // Tokens come last, because their key may be one of those values.
+    for (const { name, form } of forms) {
+      if (form.kind !== 'token') continue;
+      const { kind, value = form.key } = settingOf(binding?.environment[form.key] ?? null) ?? {};
+      const key = kind === 'text' ? ok(Buffer.from(value)) : await secrets.read(owner, value);
+      if (!key.ok) return key;
+      const bytes = Buffer.from(signedToken(form.role, key.value, machine.clock.wallMs()));
+      const signed = await secrets.add(owner, [{ name, bytes }], IDUNN);
+      if (!signed.ok) return signed;
+    }
   }
   return ok(null);
+}
+
+/** A text begins with one character of each alphabet, so that it passes an app's rules for names and passwords. */
+function randomValue(form: Exclude<GeneratedForm, { kind: 'token' }>): string {
+  if (form.kind === 'bytes') return randomBytes(form.count).toString(form.encoding);
+  const alphabets = Array.from({ length: form.length }, (_, at) => form.alphabets[at] ?? form.alphabets.join(''));
+  return alphabets.map((alphabet) => alphabet.charAt(randomInt(alphabet.length))).join('');
+}
+
+function signedToken(role: string, key: Buffer, nowMs: number): string {
+  const iat = Math.floor(nowMs / 1_000);
+  const parts = [
+    { typ: 'JWT', alg: 'HS256' },
+    { iss: 'supabase', iat, exp: iat + TOKEN_LIFE_SECONDS, role },
+  ];
+  const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  return `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;
 }

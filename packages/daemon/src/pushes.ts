@@ -4,6 +4,7 @@ import { type Binding, PUSHED_ORIGIN } from '@idunn/release';
 import type { PushParts } from './api/push-routes.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
+import { sourceStatus } from './fleet/apps.ts';
 import { projectStage } from './project-binding/stage.ts';
 
 const DEFAULT_MAX_BYTES = 1_024 ** 3;
@@ -26,7 +27,12 @@ export function pushParts(context: DaemonContext, git: GitSource): PushParts {
       if (!commits.ok) return commits;
       const project = projectStage(context.fleet.last.fleet.bindings.get(target));
       const hasOrigin = source.value.origin !== PUSHED_ORIGIN;
-      return ok({ commits: commits.value, hasOrigin, ...(project && { project }) });
+      return ok({
+        commits: commits.value,
+        hasOrigin,
+        ...(project && { project }),
+        ...sourceStatus(context.fleet.last.fleet, target),
+      });
     },
     async take(push, pack, signal) {
       const source = await sourceOf(push.target);

@@ -42,6 +42,7 @@ export {
   pathsOf,
   projectChoices,
 } from './project/files.ts';
+export { type FolderMount, folderUse } from './project/folder.ts';
 export {
   appServices,
   hasOnlyHelpers,
@@ -53,6 +54,7 @@ export {
   type WebsiteChoice,
   websiteChoices,
 } from './project/ports.ts';
+export { blobIdOf, packSnapshot } from './project/snapshot.ts';
 export {
   isPlainValue,
   isStorable,

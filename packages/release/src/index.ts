@@ -158,6 +158,14 @@ export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
 export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
+export {
+  addressValue,
+  addressVariableOf,
+  type GeneratedForm,
+  generatedFormOf,
+  type TemplateRequest,
+  templateRequestIn,
+} from './project/coolify-variables.ts';
 export { hostsOverlap } from './project/ports.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';

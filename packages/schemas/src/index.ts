@@ -26,6 +26,7 @@ export * from './people.ts';
 export * from './plan.ts';
 export * from './postgres.ts';
 export * from './previews.ts';
+export * from './project-files.ts';
 export * from './project-settings.ts';
 export * from './project-status.ts';
 export * from './project-survey.ts';

@@ -27,6 +27,8 @@ export const pushes = z.object({
   hasOrigin: z.boolean().optional(),
   /** Only for a Compose project. `draft`: `idunn up` has not finished asking about it. */
   project: z.enum(['draft', 'complete']).optional(),
+  /** The project's files come from a plain folder or from the page. */
+  hasNoRepository: z.literal(true).optional(),
 });
 
 export const push = z.object({ schema: z.literal('idunn.push/v1'), target: z.string(), commit, bytes: z.int() });

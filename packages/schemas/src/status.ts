@@ -172,6 +172,8 @@ export const targetStatus = z.object({
   /** The service that it is a preview of, or a part of such a preview. */
   previewOf: z.exactOptional(z.string()),
   allowsPreviews: z.exactOptional(z.literal(true)),
+  /** A Compose project whose files come from a plain folder or from the page. */
+  hasNoRepository: z.exactOptional(z.literal(true)),
   /** An app's parts. `server` is the kind of a server. `sharesSource`: it is built from the app's own branch. */
   parts: z.exactOptional(
     z.array(

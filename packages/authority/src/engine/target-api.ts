@@ -16,6 +16,7 @@ type AddedByDaemon =
   | 'parts'
   | 'previewOf'
   | 'allowsPreviews'
+  | 'hasNoRepository'
   | 'machine'
   | 'adoption'
   | 'maintenance'

@@ -1,6 +1,8 @@
 import { type Answer, answered } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { meaningOfName, type NameMeaning } from '../project/name-meaning.ts';
+import type { ProjectOptions } from '../project/options.ts';
+import { dialogueOf } from '../project/questions.ts';
 import { rememberedServer } from '../remote/remembered.ts';
 import type { PushOptions } from './push.ts';
 
@@ -8,11 +10,17 @@ import type { PushOptions } from './push.ts';
 export async function refToDeploy(
   context: Context,
   target: string,
-  options: Partial<PushOptions>,
+  options: Partial<PushOptions> & Pick<ProjectOptions, 'yes' | 'json'>,
   meaning?: NameMeaning,
 ): Promise<Answer<string | null>> {
+  const meant = meaning ?? (await meaningOfName(context, target, options));
+  if (meant.kind === 'own' && meant.clone.isFolder) {
+    if (options.ref !== undefined) return answered(options.ref);
+    const { sendFolder } = await import('../project/folder/send.ts');
+    return sendFolder(context, target, meant.clone, { ...options, dialogue: dialogueOf(context.environment, options) });
+  }
   // The clone of a Compose project pushes its HEAD, as `docker compose up` runs what lies there.
-  const isOwn = options.from === undefined && (meaning ?? (await meaningOfName(context, target))).kind === 'own';
+  const isOwn = options.from === undefined && meant.kind === 'own';
   const named = isOwn ? '.' : options.from;
   const from = named === undefined ? await impliedClone(context, target, options.ref) : answered(named);
   if (!from.ok) return from;

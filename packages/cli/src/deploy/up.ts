@@ -16,7 +16,7 @@ import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
 import { enterProject, LACKS_ANSWERS } from '../project/enter.ts';
-import { cloneHere, type NameMeaning } from '../project/name-meaning.ts';
+import type { NameMeaning } from '../project/name-meaning.ts';
 import type { ProjectOptions } from '../project/options.ts';
 import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
@@ -39,9 +39,6 @@ export interface UpOptions extends CommonOptions, FollowOptions, ProjectOptions 
 }
 
 const hasImage = (options: UpOptions): options is UpOptions & { readonly image: string } => 'image' in options;
-
-const hintHere = async (environment: Environment): Promise<string | null> =>
-  (await cloneHere(environment)) ? null : (await import('../project/name.ts')).hintOutsideGit(environment.directory);
 
 async function wasNeverLive({ client }: Context, target: string): Promise<boolean> {
   const status = await client.status(target);
@@ -170,10 +167,6 @@ async function deploy(
   };
   const exit = await run(context, request, watched, {
     ...others,
-    async 'target-unknown'(why) {
-      const hint = meaning.kind === 'other' ? await hintHere(environment) : null;
-      return reject(context, target, hint === null ? why : { ...why, remedy: hint });
-    },
     async 'guess-unconfirmed'(why) {
       const tried = await (await import('../try/first-up.ts')).confirmGuesses(context, asked, why, options);
       if (!tried.ok) return rejectTried(context, target, tried.refusal);

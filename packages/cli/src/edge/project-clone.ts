@@ -9,6 +9,8 @@ export interface ProjectClone {
   readonly top: string;
   /** The user's directory, from the top. */
   readonly prefix: string;
+  /** It has no Git. Its files count as committed, except its env files. */
+  readonly isFolder?: true;
   /** The files of HEAD. */
   committed(): Promise<readonly string[]>;
   /** The files that are neither in HEAD nor ignored. */

@@ -37,15 +37,16 @@ export async function serviceHere(
   const [only, ...others] = targets;
   if (only !== undefined && others.length === 0 && unreadable.length === 0) return { name: only };
   const isUp = fullName(command) === 'idunn up';
-  if (found !== null && only === undefined && unreadable.length === 0) {
-    const clone = (await import('../edge/project-clone.ts')).projectClone(found.repository, directory);
+  if (!environment.caller && only === undefined && unreadable.length === 0) {
+    const clone =
+      found === null
+        ? (await import('../edge/project-folder.ts')).projectFolder(directory)
+        : (await import('../edge/project-clone.ts')).projectClone(found.repository, directory);
     const remembered = await clone.service();
     if (remembered !== null && isTargetName(remembered)) return { name: remembered };
     const name = isUp ? await (await import('../project/name.ts')).nameAfterFolder(clone) : null;
     if (name !== null) return { name, isFolders: true };
   }
-  const hint = isUp && found === null ? await (await import('../project/name.ts')).hintOutsideGit(directory) : null;
-  if (hint !== null) command.error(`error: ${hint}`);
   const example = `${fullName(command)} ${flag}${only ?? 'SERVICE'}`;
   const why =
     unreadable[0] !== undefined

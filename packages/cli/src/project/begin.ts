@@ -7,7 +7,7 @@ import { type Context, isTenant, serverOf } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { hasProjectFiles } from './files.ts';
 import { firstUp } from './first.ts';
-import { cloneHere, type NameMeaning } from './name-meaning.ts';
+import { filesHere, type NameMeaning } from './name-meaning.ts';
 import type { ProjectOptions } from './options.ts';
 import { dialogueOf } from './questions.ts';
 
@@ -31,7 +31,8 @@ export async function beginProject(
   const dialogue = dialogueOf(context.environment, options);
   if (dialogue === null)
     return unknown(
-      'To add this repository as that service, use a terminal, or add --yes. idunn status lists the services.',
+      `To add this ${clone.isFolder ? 'project' : 'repository'} as that service, use a terminal, or add --yes. ` +
+        'idunn status lists the services.',
     );
   return firstUp({ context, target, clone, dialogue }, options);
 }
@@ -40,8 +41,9 @@ export async function beginProject(
 export async function makeFleet(environment: Environment, options: ProjectOptions): Promise<Answer<boolean>> {
   const dialogue = dialogueOf(environment, options);
   if (dialogue === null || serverOf(environment) !== undefined || isTenant(environment)) return answered(false);
-  const here = await cloneHere(environment, options.from);
-  if (here === null || here.hasRecipe || !(await hasProjectFiles(here.clone))) return answered(false);
+  const here = await filesHere(environment, options);
+  if (here === null || here.hasRecipe || !(options.compose ?? (await hasProjectFiles(here.clone))))
+    return answered(false);
   const placed = await placeInFleet(environment, { ...options, port: 0 }, 'any');
   if (!placed.ok) {
     const { code, reason, remedy } = placed.refusal;

@@ -3,10 +3,11 @@ import { type Answer, answered, declined } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { meaningOfName, type NameMeaning } from './name-meaning.ts';
 import { type ProjectOptions, SETTINGS } from './options.ts';
+import { dialogueOf } from './questions.ts';
 
 export interface EnteredProject {
   readonly meaning: NameMeaning;
-  /** The commit that the first `up` has pushed. */
+  /** The commit that is pushed already. */
   readonly commit?: string;
 }
 
@@ -23,7 +24,7 @@ export async function enterProject(
     return commit.ok ? answered({ meaning, commit: commit.value }) : commit;
   }
   if (options.namedAfterFolder && meaning.kind !== 'own') {
-    const reason = `a service has this folder’s name, ${target}, and Idunn cannot tell that it comes from this clone`;
+    const reason = `a service has this folder’s name, ${target}, and Idunn cannot tell that it comes from here`;
     const known = await context.client.status(target);
     const remedy = `If it does, run idunn up ${target}. If not, choose another name: idunn up NAME`;
     return known.ok ? declined('init-exists', reason, remedy) : known;
@@ -32,8 +33,25 @@ export async function enterProject(
     await meaning.clone.rememberService(meaning.clone.prefix || '.', target);
   }
   if (SETTINGS.every((name) => options[name] === undefined)) return answered({ meaning });
-  const applied = await (await import('./settings.ts')).applySettings(context, target, options);
-  return applied.ok ? answered({ meaning }) : applied;
+  // The files come first, so that the binding never names one that the server lacks.
+  const sent = await sendNamedFiles(context, target, meaning, options);
+  if (sent?.ok === false) return sent;
+  const applied = await (await import('./settings.ts')).applySettings(context, target, options, meaning);
+  return applied.ok ? answered({ meaning, ...(sent && { commit: sent.value }) }) : applied;
+}
+
+/** `null` unless `--compose` names files of a plain folder. */
+async function sendNamedFiles(
+  context: Context,
+  target: string,
+  meaning: NameMeaning,
+  options: ProjectOptions,
+): Promise<Answer<string> | null> {
+  if (meaning.kind !== 'own' || !meaning.clone.isFolder || options.compose === undefined) return null;
+  const [{ namedFiles }, { sendFolder }] = [await import('./files.ts'), await import('./folder/send.ts')];
+  const named = await namedFiles(meaning.clone, context.environment.directory, options.compose);
+  const dialogue = dialogueOf(context.environment, options);
+  return named.ok ? sendFolder(context, target, meaning.clone, { dialogue, named: named.value }) : named;
 }
 
 /** The refusals that the operator's answers can end. */

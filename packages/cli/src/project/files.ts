@@ -27,6 +27,10 @@ export async function namedFiles(
   const files = named.map((file) => relative(clone.top, resolve(directory, file)).replaceAll('\\', '/'));
   const committed = await clone.committed();
   const missing = files.filter((file) => !committed.includes(file));
+  if (missing.length > 0 && clone.isFolder) {
+    const remedy = 'Correct the path. Further files must lie in the folder of the first.';
+    return declined('init-unrecognised', `${clone.top} has no file ${missing.join(' or ')}`, remedy);
+  }
   if (missing.length > 0) {
     const uncommitted = await clone.uncommitted();
     if (missing.every((file) => uncommitted.includes(file))) return notCommitted(missing);

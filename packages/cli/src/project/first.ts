@@ -12,16 +12,14 @@ import {
   portsOf,
 } from '@idunn/init';
 import { giveValues } from '../deploy/image.ts';
-import { push } from '../deploy/push.ts';
-import { openClone } from '../edge/clone.ts';
 import type { ProjectClone } from '../edge/project-clone.ts';
-import { someFiles } from '../render/format.ts';
 import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf, settingOfFiles } from './files.ts';
 import { askGrants } from './grants.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { renderSurvey, renderWebsite } from './render.ts';
 import { addDomains } from './settings.ts';
+import { openSource } from './source.ts';
 import { oldAddress, surveyWithTakeOver } from './take-over.ts';
 import {
   type Interview,
@@ -45,32 +43,34 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     dialogue.say(`This directory was deployed as ${earlier}. ${target} is a new service.`);
   const project = await filesOf(interview, options);
   if (!project.ok) return project;
-  const opened = await openClone(clone.top, options.ref ?? 'HEAD');
-  if (!opened.ok) return opened;
-  const { commit, changed, untracked } = opened.value;
-  if (changed.length > 0) {
-    const reason = `Idunn deploys commits, and these changes are not committed: ${someFiles(changed)}`;
-    return declined('push-dirty', reason, 'Commit the changes, or put them aside with git stash.');
-  }
-  const left = untracked.filter((path) => !/(?:^|\/|\.)env(?:\.|$)/.test(path));
-  if (left.length > 0) dialogue.say(`Not committed, so no part of the build: ${someFiles(left)}.`);
+  const source = await openSource(interview, options.ref);
+  if (!source.ok) return source;
   const dotEnv = await untrackedDotEnv(interview, project.value);
   if (!dotEnv.ok) return dotEnv;
   const chosen = environment.variable('COMPOSE_PROFILES') ?? dotEnv.value?.get('COMPOSE_PROFILES') ?? '';
   const profiles = project.value.dockerfile === undefined ? (chosen.match(/[^\s,]+/g) ?? []) : [];
-  const drafted = await client.draftProject(target, { ...settingOfFiles(project.value), profiles, commit });
+  const drafted = await client.draftProject(target, {
+    ...settingOfFiles(project.value),
+    profiles,
+    commit: source.value.minimum,
+  });
   if (!drafted.ok) return drafted;
   const discard = () => client.discardProject(target, {});
   const stopWatching = environment.onInterrupt(() => void discard().finally(() => environment.endInterrupted()));
   let completed: Answer<unknown> | undefined;
+  let commit: string;
   try {
+    dialogue.say(`${target} is new. Reading ${namesOf(project.value)}…`);
+    const sent = await source.value.send();
+    if (!sent.ok) return sent;
+    commit = sent.value;
     completed = await complete(interview, { project: project.value, commit, dotEnv: dotEnv.value }, options);
   } finally {
     if (completed?.ok !== true) await discard();
     stopWatching();
   }
   if (!completed.ok) return completed;
-  if (earlier === null) {
+  if (earlier === null || clone.isFolder) {
     const directory = besideProject(project.value, '.');
     // A file in `deploy/` describes the directory from which it was chosen.
     await clone.rememberService(
@@ -79,7 +79,8 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     );
   }
   const later = dotEnv.value === null ? [] : ['Your .env is not read again. To change a variable, use idunn env set.'];
-  const remembered = server === undefined ? [] : (await remember(clone.top, server.destination)).lines;
+  const remembered =
+    server === undefined || clone.isFolder ? [] : (await remember(clone.top, server.destination)).lines;
   dialogue.say(`Wrote ${drafted.value.file}.`, ...later, ...remembered, '');
   return answered(commit);
 }
@@ -114,18 +115,16 @@ interface Draft {
 
 async function complete(interview: FirstInterview, draft: Draft, options: ProjectOptions): Promise<Answer<unknown>> {
   const { context, target, clone, dialogue } = interview;
-  const [{ environment, client }, { project, commit }] = [context, draft];
-  dialogue.say(`${target} is new. Reading ${namesOf(project)}…`);
-  const pushed = await push({ environment, client, json: true }, target, {
-    from: clone.top,
-    ref: commit,
-    mayHaveChanges: true,
-  });
-  if (!pushed.ok) return pushed;
+  const [{ client }, { project, commit }] = [context, draft];
   const survey = await surveyWithTakeOver(interview, draft, options, (old) =>
     surveyOf(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options),
   );
   if (!survey.ok) return survey;
+  const [unknown] = survey.value.oldProject === undefined ? [] : (survey.value.template?.generated ?? []);
+  if (unknown !== undefined) {
+    const reason = `the old project’s data needs its own ${unknown}, and Idunn has not found that value`;
+    return declined('compose-invalid', reason, `Run: ${dialogue.commandWith('--secret', unknown)}`);
+  }
   const dockerfile = besideProject(project, 'Dockerfile');
   if (!options.compose && hasOnlyHelpers(survey.value.services) && (await clone.committed()).includes(dockerfile)) {
     const helpers = survey.value.services.map(({ name }) => name).join(', ');

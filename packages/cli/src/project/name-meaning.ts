@@ -3,8 +3,12 @@ import type { RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { type ProjectClone, projectClone } from '../edge/project-clone.ts';
+import { servicesOfFolder } from '../edge/project-folder.ts';
 import { recipesHere } from '../edge/recipes.ts';
+import { folderOf, pathBelow } from './folder/find.ts';
 import type { ProjectOptions } from './options.ts';
+
+const MAY_BE_PROJECT = /compose.*\.ya?ml$|^Dockerfile|^\.idunn-service$/;
 
 /** What a name means in the user's directory. */
 export type NameMeaning =
@@ -21,13 +25,25 @@ export async function cloneHere({ directory }: Environment, from = '.') {
   return { clone: projectClone(here.repository, resolve(directory, from)), targets: here.targets, hasRecipe };
 }
 
+/** The same, or else a plain folder. `null` if that has nothing that `up` could run. */
+export async function filesHere(
+  environment: Environment,
+  options: Pick<ProjectOptions, 'from' | 'compose'>,
+): ReturnType<typeof cloneHere> {
+  const [here, clone] = [await cloneHere(environment, options.from), folderOf(environment, options)];
+  if (here !== null && pathBelow(here.clone.top, clone.top) !== null) return here;
+  const mayHave = options.compose ?? (await clone.committed()).some((name) => MAY_BE_PROJECT.test(name));
+  return mayHave ? { clone, targets: [], hasRecipe: false } : null;
+}
+
 /** A repository with a recipe has a project only if `--compose` names one, or has done so before. */
 export async function meaningOfName(
-  { environment, client }: Context,
+  { environment, client, json }: Context,
   target: string,
-  { from, compose }: Pick<ProjectOptions, 'from' | 'compose'> = {},
+  options: Pick<ProjectOptions, 'from' | 'compose' | 'namedAfterFolder'> = {},
 ): Promise<NameMeaning> {
-  const here = await cloneHere(environment, from);
+  const { compose } = options;
+  const here = await filesHere(environment, options);
   if (here === null || here.targets.includes(target)) return { kind: 'other' };
   const { clone, hasRecipe } = here;
   if (hasRecipe && compose === undefined && (await clone.service()) !== target) return { kind: 'other' };
@@ -45,7 +61,15 @@ export async function meaningOfName(
       why: { code: 'target-unknown', reason, remedy: 'Run it again in that repository.' },
     };
   }
-  if (project === undefined || hasOrigin === true) return { kind: 'other' };
+  if (pushes.value.hasNoRepository === true) {
+    const folder = folderOf(environment, options);
+    const isNamed = (compose ?? options.from) !== undefined && !options.namedAfterFolder;
+    if (isNamed || (await servicesOfFolder(folder.top)).includes(target)) return { kind: 'own', clone: folder };
+    if (!json && !options.namedAfterFolder)
+      environment.err.write(`${target} keeps its stored files. To send those here, add: --compose FILE\n`);
+    return { kind: 'other' };
+  }
+  if (project === undefined || hasOrigin === true || clone.isFolder) return { kind: 'other' };
   const isOwn = (await clone.hasAnyOf(commits)) || (await clone.service()) === target;
   return isOwn ? { kind: 'own', clone } : { kind: 'other' };
 }

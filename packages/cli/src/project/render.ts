@@ -3,7 +3,7 @@ import { table } from '../render/table.ts';
 import type { SurveyAnswer } from './values.ts';
 
 /** What Compose read: a line for each container, and what the user should know. */
-export function renderSurvey({ services, volumes, otherProfiles, warnings }: SurveyAnswer): string[] {
+export function renderSurvey({ services, volumes, otherProfiles, warnings, template }: SurveyAnswer): string[] {
   const rows = services.map(({ name, image, ports, isOneOff }) => [
     `  ${name}`,
     image ?? 'built here',
@@ -16,6 +16,9 @@ export function renderSurvey({ services, volumes, otherProfiles, warnings }: Sur
     ...(profile === undefined
       ? []
       : [`Profiles left out: ${otherProfiles.join(', ')}. COMPOSE_PROFILES=${profile} idunn up would add one.`]),
+    ...(template?.generated.length
+      ? [`Idunn generates ${template.generated.join(', ')}.`, 'To read one later: idunn exec SERVICE -- printenv NAME']
+      : []),
     ...warnings.map((warning) => `warning: ${warning}`),
   ];
 }

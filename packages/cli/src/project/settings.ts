@@ -5,7 +5,7 @@ import { giveValues } from '../deploy/image.ts';
 import { renderDns } from '../domains/render.ts';
 import { printLines } from '../render/print.ts';
 import { namedFiles, settingOfFiles } from './files.ts';
-import { cloneHere } from './name-meaning.ts';
+import { cloneHere, type NameMeaning } from './name-meaning.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { dialogueOf } from './questions.ts';
 import { renderFollowedTags } from './render.ts';
@@ -14,12 +14,17 @@ export async function applySettings(
   context: Context,
   target: string,
   options: ProjectOptions,
+  meaning: NameMeaning,
 ): Promise<Answer<unknown>> {
   const { environment, client } = context;
   const { compose, grant = [], containerPort, health, port, tcp, takeOver } = options;
-  const here = compose && (await cloneHere(environment, options.from));
+  const here = compose && (meaning.kind === 'own' ? meaning : await cloneHere(environment, options.from));
   if (here === null)
-    return declined('init-repository-unusable', 'this is no Git repository', 'Use --compose in a clone.');
+    return declined(
+      'init-repository-unusable',
+      `${target} does not take its files from a folder`,
+      'Use --compose in its clone, or choose another name.',
+    );
   const files = here && compose && (await namedFiles(here.clone, environment.directory, compose));
   if (files?.ok === false) return files;
   const before = await client.changeProject(target, {});

@@ -56,14 +56,16 @@ export async function storeVariables(
 
 /** Asks whether untracked files may go to the server, and notes the answer in `settled`. One yes counts for all. */
 export async function offerUpload(
-  { dialogue }: Pick<Interview, 'dialogue'>,
+  { dialogue, clone }: Pick<Interview, 'dialogue' | 'clone'>,
   paths: readonly string[],
   settled: Map<string, boolean>,
 ): Promise<Answer<boolean>> {
   const names = paths.join(' and ');
-  const question = `Git does not track ${names}. Store such files on the server, with their secrets encrypted?`;
+  const why = clone?.isFolder ? `The project uses ${names}` : `Git does not track ${names}`;
+  const question = `${why}. Store such files on the server, with their secrets encrypted?`;
   const isDecided = dialogue.isScript || [...settled.values()].includes(true);
-  if (isDecided) dialogue.say(`Storing ${names}, which Git does not track.`);
+  if (isDecided)
+    dialogue.say(`Storing ${names}, ${clone?.isFolder ? 'with its secrets encrypted' : 'which Git does not track'}.`);
   const agreed = isDecided ? answered(true) : await dialogue.confirm(question, true);
   if (agreed.ok) for (const path of paths) settled.set(path, agreed.value);
   return agreed;
@@ -97,7 +99,9 @@ export async function surveyWithValues(
     const survey = await context.client.surveyProject(target, { ref });
     if (!survey.ok || round === ROUNDS_LIMIT) return survey;
     const files = survey.value.missingFiles.filter(({ path }) => !askedFiles.has(path));
-    const unset = survey.value.unsetVariables.filter(({ name }) => !askedVariables.has(name));
+    // A template has dozens of optional variables, which Coolify leaves empty.
+    const wanted = survey.value.unsetVariables.filter(({ required }) => required || !survey.value.template);
+    const unset = wanted.filter(({ name }) => !askedVariables.has(name));
     const given =
       files.length > 0
         ? await giveFiles(interview, { ...survey.value, missingFiles: files }, known, settled)

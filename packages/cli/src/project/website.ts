@@ -37,11 +37,20 @@ export async function websiteOfDockerfile(
 
 export async function chooseWebsite(
   dialogue: Dialogue,
-  { services }: SurveyAnswer,
+  { services, template }: SurveyAnswer,
   options: ProjectOptions,
 ): Promise<Answer<Website | null>> {
   const { website, containerPort, tcp = false } = options;
   if (website === 'none') return answered(null);
+  if (template !== undefined && containerPort === undefined) {
+    const declared = template.websites.filter((name) => [undefined, name, name.split(':')[0]].includes(website));
+    const chosen = declared.length > 1 ? await dialogue.choose('Which is the website?', declared) : answered(0);
+    if (!chosen.ok) return chosen;
+    const name = declared[chosen.value];
+    if (name !== undefined) return answered({ name, choice: undefined });
+    // The ports of a template that asks for no domain are those of a game, a tunnel or a database.
+    if (website === undefined && !isWanted(options)) return answered(null);
+  }
   const all = portsOf(services);
   const named = (typed: string): Website | undefined => {
     const [service, port = containerPort ?? all.find((one) => one.service === service)?.port] = typed.split(':');

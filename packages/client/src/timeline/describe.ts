@@ -35,6 +35,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'hold.cleared': 'Allowed restarts again',
   'binding.granted': 'Added the service',
   'project.added': 'Added the Compose project',
+  'project.edited': 'Edited the compose file',
   'project.granted': 'Granted {grant}',
   'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',

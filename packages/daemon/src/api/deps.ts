@@ -136,7 +136,7 @@ export interface ApiParts {
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
   /** From the last reading of the bindings. */
-  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'allowsPreviews'>;
+  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'allowsPreviews' | 'hasNoRepository'>;
   version(): Promise<Version>;
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;

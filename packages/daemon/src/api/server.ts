@@ -9,6 +9,7 @@ import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
 import { previewRoutes } from '../previews/routes.ts';
+import { whyNotFromPage } from '../project-binding/machine-grants.ts';
 import { projectBindingRoutes } from '../project-binding/routes.ts';
 import { packagesRoute } from '../registry/route.ts';
 import { routeSettingsRoutes } from '../routes/api.ts';
@@ -34,7 +35,7 @@ import { planRoutes } from './plan-routes.ts';
 import { pushRoutes } from './push-routes.ts';
 import { atHome, forwardRequests, regionRoutes, whereElse } from './region-routes.ts';
 import { releaseRoutes } from './release-routes.ts';
-import { isGuest, patternOf, visitors } from './requester.ts';
+import { isGuest, isSession, patternOf, visitors } from './requester.ts';
 import { submitRestart } from './restart.ts';
 import { withRestoreFiles } from './restore-command.ts';
 import { rolloutRoutes } from './rollout-routes.ts';
@@ -120,6 +121,10 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     const command = { ...found.value, ...(named && { transaction: named.id }), ...(await by()) };
     const checked = await checkCommand(parts, command, known);
     if (!checked.ok) return checked;
+    if (command.kind === 'up' && isSession(request) && parts.drafting !== undefined) {
+      const why = await whyNotFromPage(parts.drafting.context, command);
+      if (why !== null) return refused(why);
+    }
     const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;
     if (untried) return untried;
     const needsOthers = 'target' in command ? await whyNotAlone(parts, command, signal) : null;

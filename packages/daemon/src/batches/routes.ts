@@ -3,8 +3,10 @@ import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
+import { isSession } from '../api/requester.ts';
 import { submitRestart } from '../api/restart.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
+import { whyNotFromPage } from '../project-binding/machine-grants.ts';
 import { orderOf, parallelOf, pinnedOrder } from './order.ts';
 import { batchView } from './view.ts';
 
@@ -40,7 +42,7 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   };
 
   const serve = serving(server, parts);
-  serve('submitBatch', BODY_LIMIT, async ({ body, by, signal }) => {
+  serve('submitBatch', BODY_LIMIT, async ({ body, by, signal, request: incoming }) => {
     const { operationId, kind, targets, noCache = false, at = null, expect } = body;
     const conditions = expect && { conditional: { target: targets[0]?.target ?? '', expect } };
     // A repeat is the same request, whether or not a trial came before it.
@@ -51,6 +53,10 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     if (parts.ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
     const order = (await whyUnknown(targets)) ?? (await orderOf(parts, body, signal));
     for (const { target, request } of order.ok ? order.value.entries : []) {
+      if (request.kind === 'up' && isSession(incoming) && parts.drafting !== undefined) {
+        const why = await whyNotFromPage(parts.drafting.context, { target, ref: request.ref });
+        if (why !== null) return refused(why);
+      }
       const asked = targets.find((one) => one.target === target);
       const untried =
         request.kind === 'up' ? await parts.whyUntried?.({ ...asked, target, ref: request.ref }, signal) : null;

@@ -1,5 +1,7 @@
 import { urlOf } from '@idunn/authority';
 import {
+  addressValue,
+  addressVariableOf,
   type BindingDocument,
   type BoundVariable,
   compileRoute,
@@ -26,6 +28,11 @@ function changedList(value: string, before: readonly string[], after: readonly s
 }
 
 function followed(name: string, value: string, before: BindingDocument, after: BindingDocument): string {
+  if (after.binding.compose !== undefined && addressVariableOf(name) !== null) {
+    const own = addressValue(name, addressOf(before));
+    const leadsHere = own !== '' && `${value}/`.startsWith(`${own}/`);
+    return leadsHere ? addressValue(name, addressOf(after)) + value.slice(own.length) : value;
+  }
   const [old, names] = [namesOf(before), namesOf(after)];
   if (HOST_VARIABLES.hosts.test(name)) {
     // `init` writes a bare "*" for want of a domain. An image's own health check, or a link, may need it.

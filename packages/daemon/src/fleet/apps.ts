@@ -2,6 +2,7 @@
 import type { TargetStatus } from '@idunn/client';
 import { parseServer, SERVERS } from '@idunn/kernel';
 import { type Binding, type Fleet, isFromGit, serverStoreOf } from '@idunn/release';
+import { hasNoRepository } from '../project-binding/stage.ts';
 
 type Bound = Pick<Fleet, 'bindings' | 'parts'>;
 
@@ -20,6 +21,11 @@ export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'par
     return { target: part, ...(server && { server }), ...(isSame && { sharesSource: true as const }) };
   });
   return parts === undefined ? {} : { parts };
+}
+
+export function sourceStatus({ bindings }: Bound, target: string): Pick<TargetStatus, 'hasNoRepository'> {
+  const binding = bindings.get(target)?.binding;
+  return binding !== undefined && hasNoRepository(binding) ? { hasNoRepository: true } : {};
 }
 
 export function previewStatus({ bindings }: Bound, target: string): Pick<TargetStatus, 'previewOf' | 'allowsPreviews'> {

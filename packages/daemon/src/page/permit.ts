@@ -123,6 +123,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/targets/:target/password': 'operate',
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
+  // A compose file may hold passwords. Neither call gives or uses a grant that reaches the machine.
+  'POST /v1/projects': only('target text envText website adds reason'),
+  'GET /v1/targets/:target/project/files': 'operate',
+  'POST /v1/targets/:target/project/files': only('commit texts reason'),
   'POST /v1/services/delete': only('target reason'),
   'GET /v1/targets/:target/servers': 'view',
   'POST /v1/targets/:target/servers': only('kind version variables reason'),

@@ -5,6 +5,7 @@ import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BindingDocument, type ListenAddress, PROJECT_STORE, rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
+import { withHostVariables } from '../domains/host-variables.ts';
 import type { Drivers } from '../drivers.ts';
 import { makeStateDirectories, recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
@@ -52,7 +53,8 @@ export async function changeProject(
   for (const grant of new Set(request.grants)) {
     if (!binding.compose.grants.includes(grant)) await record('project.granted', { grant });
   }
-  const written = text === document.text ? null : await rewriteBinding(bound, text);
+  const followed = request.route && binding.route ? withHostVariables(bound, edited.value).text : text;
+  const written = followed === document.text ? null : await rewriteBinding(bound, followed);
   if (written?.ok === false) return written;
   await context.fleet.read();
   return ok(settingsOf(edited.value));

@@ -6,7 +6,12 @@ import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ProjectDeps } from './change.ts';
 import { projectStage } from './stage.ts';
 
-/** These routes write the operator's grants. So no tenant, restricted key or page may call them (I11). */
+const WITH_TEXTS_LIMIT_BYTES = 1_048_576;
+
+/**
+ * These routes write the operator's grants. So no tenant or restricted key may call them, and the page only pastes,
+ * reads and edits a file (I11).
+ */
 export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const turns = new Turns();
   async function withDeps<T>(work: (deps: ProjectDeps) => Promise<Outcome<T>>): Promise<Outcome<T>> {
@@ -35,6 +40,19 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
   );
   serve('changeProject', { knows }, ({ params, body, by }) =>
     inTurn(async (deps) => (await import('./change.ts')).changeProject(deps, params.target, body, await by())),
+  );
+  serve('pasteProject', { bodyLimit: WITH_TEXTS_LIMIT_BYTES }, async ({ body, by, signal }) => {
+    const elsewhere = whereElse(parts, body.target);
+    if (elsewhere !== null) return refused(elsewhere);
+    const { pasteProject } = await import('./paste.ts');
+    return inTurn(async (deps) => pasteProject({ ...deps, variables: parts.variables }, body, await by(), signal));
+  });
+  const stored = () => import('./stored-files.ts');
+  serve('readProject', { knows }, ({ params, signal }) =>
+    withDeps(async (deps) => (await stored()).readProject(deps, params.target, signal)),
+  );
+  serve('editProject', { knows, bodyLimit: WITH_TEXTS_LIMIT_BYTES }, ({ params, body, by, signal }) =>
+    inTurn(async (deps) => (await stored()).editProject(deps, params.target, body, await by(), signal)),
   );
   serve('discardProject', { knows }, ({ params, by, signal }) =>
     inTurn(async (deps) => (await import('./draft.ts')).discardProject(deps, params.target, await by(), signal)),

@@ -1,4 +1,5 @@
-import type { BindingDocument } from '@idunn/release';
+import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
+import type { Binding, BindingDocument } from '@idunn/release';
 
 /** The first line of a binding while `idunn up` still asks about it. Only such a binding is replaced or discarded. */
 export const DRAFT_LINE =
@@ -8,3 +9,5 @@ export function projectStage(bound: BindingDocument | undefined): 'draft' | 'com
   if (bound?.binding.compose === undefined) return undefined;
   return bound.document.text.startsWith(DRAFT_LINE) ? 'draft' : 'complete';
 }
+
+export const hasNoRepository = ({ source }: Binding): boolean => source.minimum_revision === SNAPSHOT_ROOT;

@@ -1,4 +1,5 @@
 import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
+import { SECRET_KINDS } from '@idunn/drivers';
 import type { TargetFiles } from '@idunn/host';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -8,6 +9,7 @@ import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { PeopleStore } from '../page/people.ts';
+import { secretsOfData } from '../project-binding/template.ts';
 import { listRecords } from '../records.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyNotDeletable } from './state.ts';
@@ -53,8 +55,8 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await drivers.usage?.remove(target);
       await drivers.routeSettings?.forget(target);
       await drivers.people?.().forgetService(target, by);
-      await context.secrets.removeAll(target, by);
-      for (const kind of DAEMON_KINDS) {
+      await context.secrets.removeAll(target, by, await secretsOfData(context, target));
+      for (const kind of DAEMON_KINDS.filter((one) => !SECRET_KINDS.includes(one))) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);
         await deleteRecords(store, keys);
       }

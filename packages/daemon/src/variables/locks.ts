@@ -2,6 +2,7 @@
 import type { ChangeVariablesRequest } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type Binding, boundSecrets, type WrittenVariable } from '@idunn/release';
+import { machineGrantsOf } from '../project-binding/machine-grants.ts';
 import { boundTo, settingOf, writtenFor } from './settings.ts';
 
 /**
@@ -14,6 +15,7 @@ const OF_RESOLVER = /^(?:HOSTALIASES|LOCALDOMAIN|RESOLV_HOST_CONF|RES_OPTIONS)$/
 const OF_LOCALE = /^(?:LANG|LANGUAGE|LC_\w+)$/;
 
 const LAUNCH = 'The programs that start the app read it too.';
+const MACHINE = 'This project’s containers reach the machine.';
 const SERVER = 'Idunn sets up this server, and logs in to it.';
 
 export const whyReadAtLaunch = (name: string, value: string | null): string | undefined =>
@@ -25,6 +27,7 @@ export function whyVariableLocked(
   secret = false,
 ): string | undefined {
   if (binding.source.server !== undefined) return SERVER;
+  if (machineGrantsOf(binding).length > 0) return MACHINE;
   if (whyReadAtLaunch(name, value)) return LAUNCH;
   const written = writtenFor(binding, { name, value: 'any' }, { secret });
   if (!written.ok) return 'Idunn fills it in at each start.';
@@ -40,6 +43,7 @@ export function whySettingLocked(binding: Binding, name: string, setting: Writte
 
 export function whySecretLocked(binding: Binding, name: string): string | undefined {
   if (binding.source.server !== undefined) return SERVER;
+  if (machineGrantsOf(binding).length > 0) return MACHINE;
   const isIn = (of: Binding): boolean => boundSecrets(of).some((one) => one.name === name);
   const fetched = Object.entries(binding.secret).filter(([, table]) => table.stored !== true);
   if (fetched.some(([one]) => one === name)) return 'It comes from a file, a command or a server.';

@@ -1,5 +1,4 @@
 // Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
-
 import { posix } from 'node:path';
 import { type Document, isNode, isPair, parseAllDocuments, visit } from 'yaml';
 import { isTable } from '../write/sections.ts';
@@ -167,6 +166,8 @@ function documentOf(file: string, document: Document, variables: ComposeVariable
   if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];
   visit(document, {
+    // In Coolify's templates a mount may spell out its file, where a $ is plain text.
+    Map: (_, map) => void (map.has('target') && map.delete('content')),
     Pair(_, pair, parents) {
       const tag = isNode(pair.value) ? pair.value.tag : undefined;
       if (tag === '!reset' || tag === '!override')

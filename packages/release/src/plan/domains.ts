@@ -5,6 +5,7 @@ import type { Binding } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { addressVariableOf } from '../project/coolify-variables.ts';
 import { asThroughRoute } from './health.ts';
 import { compileRoute } from './route.ts';
 
@@ -29,8 +30,10 @@ const hasSameDomains = (one: RouteContract | null, other: RouteContract | null):
 
 /** Whether a variable follows the route's domains. A URL does so only if it leads there, unlike `DATABASE_URL`. */
 function followsDomains(name: string, value: string, { names, listen }: RouteContract): boolean {
-  if (!HOST_VARIABLES.url.test(name)) return Object.values(HOST_VARIABLES).some((pattern) => pattern.test(name));
-  const { host, hostname = '' } = URL.parse(value) ?? {};
+  const isOfTemplate = addressVariableOf(name) !== null;
+  if (!isOfTemplate && !HOST_VARIABLES.url.test(name))
+    return Object.values(HOST_VARIABLES).some((pattern) => pattern.test(name));
+  const { host, hostname = '' } = URL.parse(isOfTemplate && !value.includes('://') ? `http://${value}` : value) ?? {};
   return names.includes(hostname) || host === `${listen.host}:${listen.port}`;
 }
 

@@ -109,6 +109,14 @@ const deployments = {
     'changeProjectRequest',
     'projectSettings',
   ),
+  pasteProject: post('/v1/projects', 'Check or add a pasted compose file', 'pasteProjectRequest', 'pastedProject'),
+  readProject: get('/v1/targets/:target/project/files', 'The files of a project without a repository', 'storedProject'),
+  editProject: post(
+    '/v1/targets/:target/project/files',
+    'Store an edited compose file',
+    'editProjectRequest',
+    'storedProject',
+  ),
   discardProject: post(
     '/v1/targets/:target/project/discard',
     'Delete an unfinished binding',

@@ -6,6 +6,7 @@ import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';
 import { PushedCache } from './pushed-cache.ts';
+import { type PushedFiles, readPushedFiles, type TextChoice } from './pushed-files.ts';
 import {
   acceptPush,
   knownCommits,
@@ -23,6 +24,8 @@ export interface PushPort {
   pushed(target: string, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
   /** Stores a commit durably, or else keeps nothing of the pack. Errors from `pack` or the disk propagate. */
   push(push: Push, pack: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Outcome<'kept'>>;
+  /** The files of the newest commit that was pushed for deployment. */
+  readPushed(target: string, choose: TextChoice, signal: AbortSignal): Promise<Outcome<PushedFiles | null>>;
   /** Deletes all that was pushed for a target which has never been deployed. */
   forgetPushed(target: string, signal: AbortSignal): Promise<Outcome<unknown>>;
   /** Packs a pushed commit for another machine's `push`. */
@@ -66,6 +69,7 @@ export function createPushes(
   return {
     port: {
       pushed: (target, signal) => inTurn(target, signal, knownCommits),
+      readPushed: (target, choose, signal) => inTurn(target, signal, (pushed) => readPushedFiles(pushed, choose)),
       forgetPushed: (target, signal) =>
         inTurn(target, signal, async ({ store, cache }) => {
           await removeTree(dirname(cache.repository.directory));

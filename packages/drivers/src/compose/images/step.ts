@@ -6,6 +6,7 @@ import { backgroundWork } from '@idunn/kernel/helper';
 import {
   type ComposeGrant,
   PROJECT_ARTIFACTS,
+  projectOf,
   type RunReport,
   type RunRequest,
   stagesDirectory,
@@ -16,6 +17,7 @@ import { runStep } from '../../build/runner/step.ts';
 import { makeDirectory, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
+import { writeContents } from '../read/coolify/in-tree.ts';
 import { loadProject } from '../read/load.ts';
 import { makeImages } from './build.ts';
 import { imagePlaces } from './names.ts';
@@ -63,6 +65,8 @@ async function writeImages(context: ComposeContext, site: StepContext<ComposeGra
   const places = imagePlaces(context);
   await makeDirectory(projectDirectory(context, target));
   await makeDirectory(places.releasesOf(target));
+  const written = await writeContents(tree, projectOf(launch) ?? { files: [] });
+  if (!written.ok) return written;
   const [loaded, store] = await Promise.all([
     loadProject(context, { target, launch, tree }, signal),
     context.engine.storeDirectory(),

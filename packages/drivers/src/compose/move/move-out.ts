@@ -9,6 +9,8 @@ import type { ComposeContext, ProjectRelease } from '../context.ts';
 import { readImageList } from '../images/list.ts';
 import { livePlacement, PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
+import { templateIn } from '../read/coolify/in-tree.ts';
+import { templateEnvFile } from '../read/coolify/variables.ts';
 import { editedEnvFile, envFileOf } from '../read/env-file.ts';
 import { loadProject } from '../read/load.ts';
 import { trackedText } from '../read/tree.ts';
@@ -19,7 +21,7 @@ import { syncFiles } from '../run/sync-files.ts';
 import { resolveInTree } from '../run/tracked.ts';
 import { isLargerThan } from '../trial/written.ts';
 import { readLaunch } from '../watch/notes.ts';
-import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE } from './plain-files.ts';
+import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE, TEMPLATE_FILE, templateFiles } from './plain-files.ts';
 
 /** Every backup holds the commit again. */
 const SOURCE_LIMIT_BYTES = 256 * 1_024 ** 2;
@@ -66,15 +68,20 @@ async function writeFolder(
   const isTracked = tracked !== null && tracked !== 'too-large';
   if (isTracked) provided.set(dotEnv, editedEnvFile(tracked.text, variables));
   await copySources(tree, folder);
+  const template = await templateIn(tree, contract);
+  const asEnvFile = (all: Record<string, string>): Buffer =>
+    template ? templateEnvFile(template, all) : envFileOf(all);
+  const files = [...contract.files, ...(template ? [join('..', TEMPLATE_FILE)] : [])];
   await writeFiles(folder, {
-    'compose.yaml': asJson(mainFile(target, contract, provided.has(dotEnv) ? [dotEnv] : [])),
+    ...(template && templateFiles(template, contract)),
+    'compose.yaml': asJson(mainFile(target, { ...contract, files }, provided.has(dotEnv) ? [dotEnv] : [])),
     [OVERRIDE_FILE]: asJson(overrideFile({ contract, written, model, storage })),
-    '.env.example': envFileOf({ ...profiles, ...mapValues(variables, (_, name) => plainValue(name)) }),
+    '.env.example': asEnvFile({ ...profiles, ...mapValues(variables, (_, name) => plainValue(name)) }),
     'README.md': readme(target, [...uploads.keys()]),
   });
   await removeTree(secrets);
   await writeFiles(secrets, {
-    '.env': envFileOf({ ...profiles, ...variables }),
+    '.env': asEnvFile({ ...profiles, ...variables }),
     ...Object.fromEntries([...provided].map(([path, bytes]) => [join(SOURCE, path), bytes])),
   });
   await symlink(secrets, join(folder, 'secrets'));

@@ -3,11 +3,14 @@ import { dirname, join, relative } from 'node:path';
 import type { ProjectContract } from '@idunn/release';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
 import { PLAIN_PATH } from '../names.ts';
+import { TEMPLATE_ENV_FILE } from '../read/coolify/override.ts';
+import type { CoolifyTemplate } from '../read/coolify/template.ts';
 import { mapValues } from '../run/services.ts';
 import { below, deviceOf, type Storage, uploadFile } from '../run/storage.ts';
 
 export const SOURCE = 'source';
 export const OVERRIDE_FILE = 'data.yaml';
+export const TEMPLATE_FILE = 'coolify.yaml';
 
 export interface PlacedProject {
   readonly contract: ProjectContract;
@@ -32,6 +35,18 @@ export const mainFile = (target: string, contract: ProjectContract, envFiles: re
     },
   ],
 });
+
+/** What plain Compose needs to run a template of Coolify's. */
+export function templateFiles(
+  { cleaned, override }: CoolifyTemplate,
+  contract: ProjectContract,
+): Record<string, string> {
+  const dotEnv = relative(join('/', baseOf(contract)), '/.env');
+  return {
+    ...Object.fromEntries([...cleaned].map(([path, text]) => [join(SOURCE, path), text])),
+    [TEMPLATE_FILE]: `${JSON.stringify(override, null, 2).replaceAll(TEMPLATE_ENV_FILE, dotEnv)}\n`,
+  };
+}
 
 /** Leads each mount to the backup's data, and pins each pulled image to the one that wrote it. */
 export function overrideFile(project: PlacedProject): object {

@@ -95,6 +95,9 @@ export function changesOf({ written, judged, website, replaced, mounted, inspect
     ...(inspection.hasDotEnv && inspection.reading.project.dockerfile === undefined
       ? ['Compose reads the tracked .env with the service’s variables written into it.']
       : []),
+    ...(inspection.template === undefined
+      ? []
+      : ['Idunn reads the file as Coolify does, so every container gets every variable.']),
     'Idunn applies the restart policies in the engine’s place, and starts the project after a boot.',
   ];
 }

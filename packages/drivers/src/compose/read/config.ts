@@ -14,6 +14,9 @@ import type { ProjectFiles } from '@idunn/release';
 import { type ComposeModel, escaped, modelSchema } from '../model.ts';
 import { HOME_PATH, TREE_PATH } from '../names.ts';
 import type { ProgramEnd } from '../program.ts';
+import { templateIn } from './coolify/in-tree.ts';
+import { TEMPLATE_ENV_FILE } from './coolify/override.ts';
+import { templateEnvFile } from './coolify/variables.ts';
 import { editedEnvFile, envFileOf } from './env-file.ts';
 import { errorIn } from './messages.ts';
 import { type ReadingContext, runSandboxed } from './sandboxed.ts';
@@ -25,6 +28,7 @@ import { type ProjectValues, untrackedContents } from './values.ts';
 const LONE_SERVICE = 'app';
 const [DEFAULTS_FILE, VARIABLES_FILE] = ['/.idunn/defaults.env', '/.idunn/variables.env'];
 const SUBSTITUTE_FILE = '/.idunn/compose.json';
+const OVERRIDE_FILE = '/.idunn/template.json';
 /** A model has some ten thousand characters. */
 const MEMORY_LIMIT_CHARACTERS = 4 * 1_024 ** 2;
 export const AS_JSON = ['--format', 'json'] as const;
@@ -64,6 +68,14 @@ export async function runConfig(
   const composeFiles = substitute ? [SUBSTITUTE_FILE] : project.files.map((file) => join(TREE_PATH, file));
   // As a shell's variables would, the project's both fill those in `.env` and override them.
   const envFiles = [DEFAULTS_FILE, ...(provided.has(dotEnv) ? [join(TREE_PATH, dotEnv), VARIABLES_FILE] : [])];
+  const template = await templateIn(tree, project);
+  if (template !== null) {
+    for (const [path, text] of template.cleaned) files.set(join(TREE_PATH, path), Buffer.from(text));
+    files.set(OVERRIDE_FILE, Buffer.from(JSON.stringify(template.override)));
+    files.set(TEMPLATE_ENV_FILE, templateEnvFile(template, values.variables));
+    envFiles.push(TEMPLATE_ENV_FILE);
+    if (!substitute) composeFiles.push(OVERRIDE_FILE);
+  }
   const args = [
     ...envFiles.map((file) => `--env-file=${file}`),
     ...composeFiles.map((file) => `--file=${file}`),

@@ -3,12 +3,16 @@ const PLAIN = /^[\w@%+=:,./-]*$/;
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\0134', '"': '\\0042', $: '$$', '\n': '\\n', '\r': '\\r' };
 
 /** Variables as an env file. An app may read it too, so each value has the plainest form that keeps it exact. */
-export const envFileOf = (variables: Readonly<Record<string, string>>): Buffer =>
+export const envFileOf = (variables: Readonly<Record<string, string>>, how?: 'interpolated'): Buffer =>
   Buffer.from(
     Object.entries(variables)
-      .map(([name, value]) => `${name}=${quoted(value)}\n`)
+      .map(([name, value]) => `${name}=${how === undefined ? quoted(value) : withReferences(value)}\n`)
       .join(''),
   );
+
+/** Compose fills in the `$NAME`s of such a value. */
+const withReferences = (value: string): string =>
+  `"${value.replaceAll(/[\\"\n\r]/g, (sign) => ESCAPES[sign] ?? sign)}"`;
 
 function quoted(value: string): string {
   if (PLAIN.test(value)) return value;

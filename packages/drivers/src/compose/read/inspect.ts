@@ -7,6 +7,8 @@ import { type ComposeModel, fileVariablesOf } from '../model.ts';
 import { TREE_PATH } from '../names.ts';
 import { chooseFiles } from './choose-files.ts';
 import { AS_JSON, type ConfigRequest, dotEnvOf, invalid, loneModel, modelOf, runConfig } from './config.ts';
+import { templateIn, writeContents } from './coolify/in-tree.ts';
+import type { CoolifyTemplate } from './coolify/template.ts';
 import { withFileVariables } from './file-variables.ts';
 import { itemsOf, tableOf } from './grants/findings.ts';
 import { missingEnvFilesIn, requiredIn, unsetIn } from './messages.ts';
@@ -38,6 +40,8 @@ export interface Inspection {
   readonly hasDotEnv: boolean;
   /** What the project and its services are called. Compose tells that even while a variable has a stand-in. */
   readonly names?: { readonly project: string; readonly services: readonly string[] };
+  /** Only if the files were written for Coolify. */
+  readonly template?: CoolifyTemplate;
 }
 
 export async function inspectProject(
@@ -50,6 +54,8 @@ export async function inspectProject(
   if (!values.ok) return values;
   const chosen = chooseFiles(tree, order, values.value.variables);
   if (!chosen.ok) return chosen;
+  const [template, written] = [await templateIn(tree, chosen.value), await writeContents(tree, chosen.value)];
+  if (!written.ok) return written;
   const { target, profiles, untracked } = order;
   const text = chosen.value.files.map((file) => Object(trackedText(tree, file)).text).join('\n');
   const listed = Object.values(untracked).flatMap((file) => ('variables' in file ? file.variables : []));
@@ -82,6 +88,7 @@ export async function inspectProject(
     madeFiles: [...made].toSorted(),
     text,
     hasDotEnv: trackedAt(tree, dotEnvOf(chosen.value)) === 'file',
+    ...(template && { template }),
   });
   if (chosen.value.dockerfile !== undefined) return ok(found(loneModel(reading(), chosen.value.dockerfile), []));
 

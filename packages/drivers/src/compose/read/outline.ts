@@ -11,6 +11,7 @@ import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
 import { changesOf } from './changes.ts';
 import { invalid } from './config.ts';
+import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
 import { type Publication, publicationsOf } from './grants/ports.ts';
@@ -27,7 +28,7 @@ type Website = ProjectContract['website'];
 
 export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt: TrackedAt): Outcome<ProjectOutline> {
   const { target } = order;
-  const { model: written, required, failure, reading } = inspection;
+  const { model: written, required, failure, reading, template } = inspection;
   if (written === null) {
     const reason = `${failure ? `${failure.reason} ` : ''}${target} has no value for ${required.join(', ')}.`;
     const values = required.map((name) => `${name}=VALUE`).join(' ');
@@ -46,6 +47,9 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   const judged = judgeFor(order, written, website.value, trackedAt);
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);
+  const routed = order.routeAddresses.length > 0 ? website.value : null;
+  const lacking = template && whyLacking(template, reading.values.variables, routed);
+  if (lacking) return refused(lacking);
   const { model, used, unprotected, bypassesRoute } = judged;
   const uploaded = Object.keys(reading.project.untracked);
   const missing = untrackedSecretFiles(model, trackedAt).filter(({ path }) => !uploaded.includes(path));
@@ -82,7 +86,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       GRACE_LIMIT_MS,
       Object.values(model.services).reduce((sum, one) => sum + longestStopMsOf(one), 0),
     ),
-    warnings: warningsOf(target, inspection, mounted),
+    warnings: [...warningsOf(target, inspection, mounted), ...(template ? unroutedWarnings(template, routed) : [])],
   });
 }
 

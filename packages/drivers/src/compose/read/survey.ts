@@ -4,6 +4,8 @@ import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import { pathName } from './changes.ts';
 import { runConfig } from './config.ts';
+import { siteName } from './coolify/sites.ts';
+import { unroutedWarnings } from './coolify/variables.ts';
 import type { TrackedAt } from './grants/findings.ts';
 import { whyRefused } from './grants/judge.ts';
 import { publicationOf } from './grants/ports.ts';
@@ -46,7 +48,7 @@ function unusedVariables({ reading: { tree, project, values }, model, text }: In
 
 export function surveyOf(
   order: ProjectOrder,
-  { reading: { project }, model, required, unset, madeFiles, failure }: Inspection,
+  { reading: { project, values }, model, required, unset, madeFiles, failure, template }: Inspection,
   profiles: readonly string[],
   tracked: TrackedAt,
 ): Outcome<Survey> {
@@ -59,6 +61,12 @@ export function surveyOf(
     volumes: [],
     neededGrants: [],
     warnings: failure === undefined ? [] : [failure.reason],
+    ...(template && {
+      template: {
+        websites: [...new Set(template.sites.map(siteName))],
+        generated: template.generated.filter((name) => !Object.hasOwn(values.variables, name)),
+      },
+    }),
   };
   if (model === null) return ok(survey);
   // The first `up` names the website before it writes the route, so its port is taken to be routed.
@@ -79,7 +87,10 @@ export function surveyOf(
     })),
     volumes: [...new Set([...keptVolumes(judged.model), ...mounted.map(pathName)])],
     neededGrants: [...judged.missing],
-    warnings: [...developmentWarnings(model, mounted)],
+    warnings: [
+      ...developmentWarnings(model, mounted),
+      ...(template && order.website ? unroutedWarnings(template, order.website) : []),
+    ],
   });
 }
 

@@ -61,8 +61,8 @@ const isSources = (inTree: string, context = ''): boolean =>
   inTree === '' || context.endsWith(`/${inTree}`) || /(?:^|\/)src$/.test(inTree);
 
 /** Variables that were set in vain. With a tracked `.env` or further files, a text that was not read may name them. */
-function unusedVariables({ reading: { project, values }, text, hasDotEnv }: Inspection): readonly string[] {
-  if (project.dockerfile !== undefined || hasDotEnv || /^include\b|\bextends\b/m.test(text)) return [];
+function unusedVariables({ reading: { project, values }, text, hasDotEnv, template }: Inspection): readonly string[] {
+  if (project.dockerfile !== undefined || hasDotEnv || template || /^include\b|\bextends\b/m.test(text)) return [];
   const inFiles = Object.values(project.untracked).flatMap((file) => ('variables' in file ? file.variables : []));
   const words = new Set([...text.split(/\W+/), ...inFiles]);
   return Object.keys(values.variables).filter((name) => !words.has(name) && !name.startsWith('COMPOSE_'));

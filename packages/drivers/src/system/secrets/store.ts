@@ -34,7 +34,7 @@ export interface SecretStore {
   add(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChange>>;
   /** Removes all secrets of a target whose processes are gone, and returns their names. Safe to repeat. */
-  removeAll(target: string, by: Requester): Promise<readonly string[]>;
+  removeAll(target: string, by: Requester, except?: readonly string[]): Promise<readonly string[]>;
   /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
@@ -117,11 +117,11 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
         await remove([secret], by);
         return ok({ name, change: 'removed', version: secret.version });
       }),
-    removeAll: (target, by) =>
+    removeAll: (target, by, except = []) =>
       vault.inTurn(async () => {
         const given = (await vault.all(GIVEN_SECRET_KIND)).filter(({ value }) => value['target'] === target);
         await vault.commit({ mutations: given.map(deletionOf) });
-        const secrets = await stored(target);
+        const secrets = (await stored(target)).filter(({ name }) => !except.includes(name));
         await remove(secrets, by);
         return secrets.map(({ name }) => name);
       }),

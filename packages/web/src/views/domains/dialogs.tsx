@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { RERUNS_MIGRATION } from '../../actions/consequences.ts';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
+import { Terms } from './terms.tsx';
 
 interface Props {
   readonly list: DomainList;
@@ -29,14 +30,7 @@ export function AddDomain({ list: { target, hasAuthority, dnsRecord }, ...events
         <input type="checkbox" checked={redirect} onChange={() => setRedirect(!redirect)} /> Also redirect the name{' '}
         {/(?:^|\/\/)www\./i.test(name.trim()) ? 'without' : 'with'} “www.” to it
       </label>
-      {!hasAuthority && (
-        <label>
-          <input required type="checkbox" name="terms" /> Get certificates from Let’s Encrypt. I agree to{' '}
-          <a href="https://letsencrypt.org/repository/" target="_blank" rel="noreferrer">
-            its terms
-          </a>
-        </label>
-      )}
+      {!hasAuthority && <Terms />}
       {!hasAuthority && (
         <small className="muted">
           Let’s Encrypt needs a public name. For a private one, an operator names your own certificate or authority in

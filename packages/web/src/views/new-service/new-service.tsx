@@ -7,9 +7,11 @@ import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { mayOperate, useSession } from '../../session.ts';
+import { Paste } from '../compose-file/paste.tsx';
 import { addServer, PRODUCTS } from '../servers/add-server.ts';
 import { Draft } from './draft.tsx';
 import { DeployKey, Login, MoreFields, type SshKeys } from './fields.tsx';
+import { type ServiceSource, SourceChoice } from './source-choice.tsx';
 import { wishesOf } from './wishes.ts';
 
 /** The form of each service that this tab has added, to correct it after a failed deployment. */
@@ -21,7 +23,8 @@ export default function NewService() {
   const [, navigate] = useLocation();
   const may = mayOperate(useSession());
   const again = useSearchParams()[0].get('again') ?? '';
-  const [isImage, setImage] = useState(added.get(again)?.get('from') === 'image');
+  const [source, setSource] = useState<ServiceSource>(added.get(again)?.get('from') === 'image' ? 'image' : 'git');
+  const isImage = source === 'image';
   const [seen, setSeen] = useState<CheckedForm | null>(null);
   const [asked, setAsked] = useState<NonNullable<ServiceDraft['asked']>>([]);
   const [ssh, setSsh] = useState<SshKeys>({});
@@ -79,8 +82,8 @@ export default function NewService() {
     return begun;
   }
 
-  function changeSource(toImage: boolean): void {
-    setImage(toImage);
+  function changeSource(next: ServiceSource): void {
+    setSource(next);
     setSeen(null);
     setAsked([]);
     setSsh({});
@@ -89,26 +92,31 @@ export default function NewService() {
   const { code = '', remedy = '' } = checking.refusal ?? {};
   const isSaid = seen?.draft.recipe.committed === true;
   const isBarred = seen !== null && seen.draft.faults.length + seen.draft.obstacles.length > 0;
-  return (
-    <div className="stack new-service">
+  const heading = (
+    <>
       <h1>New service</h1>
       {!may && <p className="notice warn">Only an operator can add a service.</p>}
+      <SourceChoice chosen={source} onChange={changeSource} />
+    </>
+  );
+  if (source === 'compose') {
+    return (
+      <div className="stack new-service">
+        {heading}
+        <Paste may={may} />
+      </div>
+    );
+  }
+  return (
+    <div className="stack new-service">
+      {heading}
       <form ref={form} className="card stack" onSubmit={(event) => void check(event)} onChange={() => setEdited(true)}>
-        <div className="row" role="radiogroup" aria-label="Deploy from">
-          <label>
-            <input type="radio" name="from" value="git" checked={!isImage} onChange={() => changeSource(false)} /> Git
-            repository
-          </label>
-          <label>
-            <input type="radio" name="from" value="image" checked={isImage} onChange={() => changeSource(true)} />{' '}
-            Docker image
-          </label>
-        </div>
+        <input type="hidden" name="from" value={source} />
         <TextField
           label={isImage ? 'Image name' : 'Repository URL'}
           name="origin"
           placeholder={isImage ? 'ghcr.io/acme/wiki:4' : 'https://github.com/acme/shop'}
-          onChange={() => changeSource(isImage)}
+          onChange={() => changeSource(source)}
           required
         />
         <TextField label="Name (optional)" name="target" placeholder={seen?.draft.target} disabled={isSaid} />

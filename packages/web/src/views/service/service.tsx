@@ -13,6 +13,7 @@ const TABS = [
   { name: 'overview', title: 'Overview', View: lazy(() => import('./overview.tsx')) },
   { name: 'timeline', title: 'Timeline', View: lazy(() => import('../timeline/timeline.tsx')) },
   { name: 'log', title: 'Logs', View: lazy(() => import('../logs/logs.tsx')) },
+  { name: 'file', title: 'Compose file', View: lazy(() => import('../compose-file/compose-file.tsx')) },
   { name: 'variables', title: 'Variables', View: lazy(() => import('../variables/variables.tsx')) },
   { name: 'domains', title: 'Domains & password', View: lazy(() => import('../domains/domains.tsx')) },
   { name: 'backups', title: 'Backups', View: lazy(() => import('../backups/backups.tsx')) },
@@ -40,11 +41,12 @@ export default function Service() {
 }
 
 /** The tabs that would be empty for this service. What it has is known only while it is up. */
-function emptyTabs(status: TargetStatus, mayChange: boolean): Readonly<Record<string, boolean>> {
+function emptyTabs(status: TargetStatus, mayChange: boolean, isOperator: boolean): Readonly<Record<string, boolean>> {
   const { admitted, static: site, lease, parts, url, previewOf } = status;
   const hasData = lease !== null || serverStoreOf(status) !== undefined || parts !== undefined;
   return {
     log: !mayChange,
+    file: status.hasNoRepository !== true || !isOperator,
     // Idunn writes a preview's binding anew at each push.
     variables: site !== null || !mayChange || previewOf !== undefined,
     domains:
@@ -58,7 +60,8 @@ function Known({ status }: { readonly status: TargetStatus }) {
   const { target, transaction, admitted, static: site, asked } = status;
   const [query] = useSearchParams();
   const tab = tabOf(query);
-  const empty = emptyTabs(status, mayOperate(useSession(), target));
+  const session = useSession();
+  const empty = emptyTabs(status, mayOperate(session, target), mayOperate(session));
   // A short transaction can begin and end between two messages of the status, but it leaves one of these changed.
   const version = [transaction?.id, admitted?.activation, site?.flippedAt, asked?.since].join();
   return (

@@ -1,0 +1,35 @@
+// A folder without Git in the role of a clone.
+import { constants } from 'node:fs';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ProjectClone } from './project-clone.ts';
+
+/** Names the services that were deployed from a folder, one a line. */
+export const SERVICES_FILE = '.idunn-service';
+
+/** Root must not write through another user's link. */
+const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW;
+
+export const isEnvFile = (path: string): boolean =>
+  /(?:^|\/)\.env(?:rc|\.[^/]*)?$|\.env$/.test(path) && !/\.(?:example|sample|template|dist)$/.test(path);
+
+export const servicesOfFolder = async (top: string): Promise<readonly string[]> =>
+  (await readFile(join(top, SERVICES_FILE), 'utf8').catch(() => '')).match(/\S+/g) ?? [];
+
+/** `named` are the files of `--compose`. Their folder may be any, such as Downloads, so it remembers no service. */
+export function projectFolder(top: string, named: readonly string[] = []): ProjectClone {
+  return {
+    top,
+    prefix: '',
+    isFolder: true,
+    committed: async () => [...(await readdir(top).catch(() => [])), ...named].filter((path) => !isEnvFile(path)),
+    uncommitted: async () => [],
+    hasAnyOf: async () => false,
+    service: async () => (await servicesOfFolder(top))[0] ?? null,
+    async rememberService(_directory, name) {
+      if (named.length > 0 || (await servicesOfFolder(top)).includes(name)) return;
+      // In a read-only folder, --compose names the file each time.
+      await writeFile(join(top, SERVICES_FILE), `${name}\n`, { flag: APPEND }).catch(() => undefined);
+    },
+  };
+}

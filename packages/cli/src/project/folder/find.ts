@@ -1,0 +1,24 @@
+// The folder from which a project without a repository takes its files.
+import { existsSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
+import type { Environment } from '../../edge/environment.ts';
+import type { ProjectClone } from '../../edge/project-clone.ts';
+import { projectFolder } from '../../edge/project-folder.ts';
+import type { ProjectOptions } from '../options.ts';
+
+/** The folder of the first `--compose`, as for Compose itself, or else the user's own. */
+export function folderOf(
+  { directory }: Pick<Environment, 'directory'>,
+  { from = '.', compose = [] }: Pick<ProjectOptions, 'from' | 'compose'>,
+): ProjectClone {
+  const files = compose.map((file) => resolve(directory, file));
+  const top = files[0] === undefined ? resolve(directory, from) : dirname(files[0]);
+  const inside = files.filter((file) => existsSync(file)).flatMap((file) => pathBelow(top, file) ?? []);
+  return projectFolder(top, inside);
+}
+
+/** With forward slashes. `null` if the file is elsewhere. */
+export function pathBelow(top: string, file: string): string | null {
+  const path = relative(top, file).replaceAll('\\', '/');
+  return /^(?:\.\.(?:\/|$)|\w:\/)/.test(path) ? null : path;
+}

@@ -1,0 +1,133 @@
+import { type Answer, answered, declined } from '@idunn/client';
+import { blobIdOf, type FoundProjectFiles, isDockerfile, packSnapshot, pathsOf, projectChoices } from '@idunn/init';
+import { messageOf, systemClock } from '@idunn/kernel';
+import type { StoredFile } from '@idunn/schemas';
+import type { Context } from '../../context.ts';
+import type { ProjectClone } from '../../edge/project-clone.ts';
+import { someFiles } from '../../render/format.ts';
+import { printable } from '../../render/print.ts';
+import { type Dialogue, stopped } from '../questions.ts';
+import { collectFolder, type FolderContents, isWithin } from './collect.ts';
+
+interface SendOptions {
+  /** For a plan, so that a later plain `up` does not deploy this version. */
+  readonly preview?: boolean;
+  readonly dialogue: Dialogue | null;
+  /** The files of `--compose`, in place of the binding's. Only they replace an edit in the page. */
+  readonly named?: FoundProjectFiles;
+}
+
+/** Stores the files that the project uses of a folder as its next commit, unless they are unchanged. Answers that. */
+export async function sendFolder(
+  { environment, client, json }: Context,
+  target: string,
+  folder: ProjectClone,
+  { preview = false, dialogue, named }: SendOptions,
+): Promise<Answer<string>> {
+  const say = (line: string): void => void (json || environment.err.write(`${printable(line)}\n`));
+  const stored = await client.readProject(target);
+  if (!stored.ok) return stored;
+  const { commit: parent, files: before, namedFiles, isFromPage, texts } = stored.value;
+  const project = named ?? (await projectOf(folder, namedFiles));
+  const contents = collect(folder, project, before);
+  if (!contents.ok) return contents;
+  const { data, envFiles, roots } = contents.value;
+  const found = Array.from(contents.value.files, ([path, file]) => ({ path, ...file, id: blobIdOf(file.bytes) }));
+  // A newer compose file may come from a folder that lacks the configuration.
+  const kept = before.filter(({ path }) => roots.some((root) => !root.exists && isWithin(path, root.path)));
+  const files = [...found, ...kept];
+  const changed = changedPaths(before, files);
+  if (data.length > 0)
+    say(`Taken for data, and not sent: ${data.join(', ')}. To send configuration, mount it with :ro.`);
+  if (envFiles.length > 0)
+    say(`warning: ${envFiles.join(', ')} is not sent. Pass its values as build args or variables.`);
+  if (kept.length > 0) say(`Not in this folder, and kept as stored: ${someFiles(kept.map(({ path }) => path))}.`);
+  if (changed.length === 0) return answered(parent);
+  const replacesEdit = isFromPage && !preview && texts.some(({ path }) => changed.includes(path));
+  if (replacesEdit && named === undefined) {
+    const flags = texts.map(({ path }) => `--compose ${path}`).join(' ');
+    const remedy = `Copy the page’s text into this folder. To replace it instead, add: ${flags}`;
+    return declined('push-repository-unusable', `${target} was last edited in the page, and differs here`, remedy);
+  }
+  const others = roots.filter(({ path }) => !pathsOf(project).includes(path));
+  const doubts = [
+    ...doubtsAbout(folder, others, before, changed, preview),
+    ...(replacesEdit ? ['This replaces the text that was saved in the page.'] : []),
+  ];
+  const agreed = await agreeTo(doubts, dialogue);
+  if (!agreed.ok) return agreed;
+  const known = new Set(before.map(({ id }) => id));
+  const { commit, pack } = packSnapshot({
+    parent,
+    files,
+    contents: found.filter(({ id }) => !known.has(id)).map(({ bytes }) => bytes),
+    author: 'folder',
+    subject: printable(`${before.length === 0 ? 'Add' : 'Change'} ${someFiles(changed)}`),
+    atMs: systemClock().wallMs(),
+  });
+  say(`${before.length === 0 ? 'Sending' : 'Sending the changes of'} ${someFiles(changed)}.`);
+  const pushed = await client.push(target, { commit, ...(preview && { preview }) }, pack);
+  return pushed.ok ? answered(commit) : pushed;
+}
+
+/** Nobody has chosen these files by committing them, and the compose file may be a stranger's. */
+function doubtsAbout(
+  { top }: ProjectClone,
+  roots: FolderContents['roots'],
+  before: readonly StoredFile[],
+  changed: readonly string[],
+  preview: boolean,
+): readonly string[] {
+  const stored = new Set(before.map(({ path }) => path));
+  const added = changed.filter((path) => !stored.has(path));
+  // The whole folder always holds the compose file, so there each new file counts.
+  const isNew = (root: string): boolean => root === '.' || !before.some(({ path }) => isWithin(path, root));
+  const fresh = new Set(
+    roots.flatMap(({ path }) => (isNew(path) && added.some((one) => isWithin(one, path)) ? path : [])),
+  );
+  const isWritten = (path: string): boolean => roots.some((root) => root.isWritable && isWithin(path, root.path));
+  const replaced = preview || before.length === 0 ? [] : changed.filter(isWritten);
+  const names = fresh.has('.') ? 'all' : [...fresh].join(', ');
+  return [
+    ...(fresh.size > 0 ? [`The project gets ${names} of ${top}, unencrypted. New: ${someFiles(added)}.`] : []),
+    ...(replaced.length > 0 ? [`This replaces what a container may have written to ${someFiles(replaced)}.`] : []),
+  ];
+}
+
+async function agreeTo(doubts: readonly string[], dialogue: Dialogue | null): Promise<Answer<unknown>> {
+  if (doubts.length === 0) return answered(null);
+  if (dialogue === null)
+    return declined('init-not-written', doubts.join(' '), 'To agree, run idunn up at a terminal, or with --yes.');
+  dialogue.say(...doubts);
+  const agreed = await dialogue.confirm('Send it?', true);
+  return !agreed.ok || agreed.value ? agreed : stopped();
+}
+
+async function projectOf(folder: ProjectClone, named: readonly string[]): Promise<FoundProjectFiles> {
+  const dockerfile = named.find(isDockerfile);
+  if (dockerfile !== undefined) return { files: [], dockerfile };
+  if (named.length > 0) return { files: named };
+  return projectChoices(await folder.committed(), '').choices[0] ?? { files: ['compose.yaml'] };
+}
+
+function collect(
+  { top }: ProjectClone,
+  project: FoundProjectFiles,
+  sent: readonly StoredFile[],
+): Answer<FolderContents> {
+  const paths = sent.map(({ path }) => path);
+  try {
+    return answered(collectFolder(top, project, paths));
+  } catch (error) {
+    const remedy =
+      'Correct that. A .dockerignore keeps files out of a build, and an absolute path mounts the server’s.';
+    return declined('compose-invalid', `Idunn cannot send the project in ${top}: ${messageOf(error)}`, remedy);
+  }
+}
+
+function changedPaths(before: readonly StoredFile[], after: readonly StoredFile[]): readonly string[] {
+  const versions = Map.groupBy([...after, ...before], ({ path }) => path);
+  return [...versions].flatMap(([path, [one, other]]) =>
+    one?.id === other?.id && one?.mode === other?.mode ? [] : path,
+  );
+}

@@ -1,0 +1,29 @@
+// Coolify makes a variable of each default, so `${DB:-shop}` in one service gives `$DB` its value in all. Pure.
+import type { TemplateService } from './service.ts';
+import { labelOf } from './sites.ts';
+
+/** A default that has at most one level of braces in it. Coolify takes the text after `:?` for a default too. */
+const DEFAULT = /^\$\{([A-Za-z_]\w*):?([-?])((?:[^{}]|\{[^{}]*\})+)\}/;
+/** A key with such a value becomes a variable, as in `DB_USER=$SERVICE_USER_DB`. */
+const ALIAS = /^\$\{?SERVICE_\w+\}?$/;
+
+export function impliedVariables(services: readonly TemplateService[]): ReadonlyMap<string, string> {
+  const found = new Map(services.map(({ name }) => [`SERVICE_NAME_${labelOf(name)}`, name]));
+  function addDefaults(text: string): void {
+    const [, name, operator, value] = DEFAULT.exec(text) ?? [];
+    if (name === undefined || value === undefined) return;
+    // For a secret, that text is rather a message, which must not become the password.
+    if (operator === '?' && /PASS|SECRET|TOKEN|KEY/i.test(name) && !ALIAS.test(value)) return;
+    addDefaults(value);
+    if (!found.has(name)) found.set(name, value);
+  }
+  for (const [name, value] of services.flatMap(({ environment }) => environment)) {
+    if (value === null) continue;
+    if (ALIAS.test(value) && /^(?!SERVICE_)[A-Za-z_]\w*$/.test(name)) found.set(name, value);
+    else addDefaults(value);
+  }
+  const rank = (value: string): number => Number(value.includes('$') && !ALIAS.test(value));
+  // Compose's own variables would steer the reading.
+  const usable = [...found].filter(([name]) => !name.startsWith('COMPOSE_'));
+  return new Map(usable.toSorted(([, one], [, other]) => rank(one) - rank(other)));
+}

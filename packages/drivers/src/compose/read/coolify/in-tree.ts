@@ -1,0 +1,60 @@
+// Finds a template in a project's tree, and writes the files that its mounts spell out.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { digestJson, isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ProjectFiles } from '@idunn/release';
+import { keepNewest } from '../../../system/keep-newest.ts';
+import { trackedAt, trackedText } from '../tree.ts';
+import type { CoolifyTemplate } from './template.ts';
+
+/** Files without any of these are not even parsed. */
+const SIGNS = /SERVICE_[A-Z\d]+_|exclude_from_hc|is_?[dD]irectory|\bcontent:|^# slogan: /m;
+/** The daemon itself parses these files. The largest template has a third of this. */
+const TEXT_LIMIT_CHARACTERS = 256 * 1_024;
+const TEMPLATES_REMEMBERED = 16;
+
+const templates = new Map<string, CoolifyTemplate | null>();
+
+type Files = Pick<ProjectFiles, 'files'>;
+
+/** `null` unless the files were written for Coolify. */
+export async function templateIn(tree: string, { files }: Files): Promise<CoolifyTemplate | null> {
+  const textAt = (path: string): string => Object(trackedText(tree, path)).text ?? '';
+  const texts = new Map(files.map((path) => [path, textAt(path)]));
+  const whole = [...texts.values()].join('\n');
+  if (whole.length > TEXT_LIMIT_CHARACTERS || !SIGNS.test(whole)) return null;
+  const dotEnv = textAt(join(dirname(files[0] ?? ''), '.env'));
+  const key = digestJson([[...texts], dotEnv]);
+  const known = templates.get(key);
+  if (known !== undefined) return known;
+  const assigned = new Set(Array.from(dotEnv.matchAll(/^(?:export +)?(\w+) *= *\S/gm), ([, name]) => name));
+  const template = (await import('./template.ts')).parseTemplate(texts, (name) => assigned.has(name));
+  keepNewest(templates, key, template, TEMPLATES_REMEMBERED);
+  return template;
+}
+
+/** Adds each `content` to a staged tree, where it then counts as a tracked file. A file of the commit wins. */
+export async function writeContents(tree: string, project: Files): Promise<Outcome<'written'>> {
+  for (const [source, text] of (await templateIn(tree, project))?.contents ?? []) {
+    const path = join(dirname(project.files[0] ?? ''), source);
+    const tracked = /^[/~]|[$\0]|(?:^|\/)\.git(?:\/|$)/.test(source) ? 'outside' : trackedAt(tree, path);
+    if (tracked === 'file') continue;
+    if (tracked !== 'untracked' || !(await writeNew(join(tree, path), text))) {
+      const remedy = 'Give that mount the path of a new file beside the compose file, such as ./app.conf.';
+      return refused(refusal('compose-invalid', `Idunn cannot write a mount’s content to ${source}.`, { remedy }));
+    }
+  }
+  return ok('written');
+}
+
+async function writeNew(file: string, text: string): Promise<boolean> {
+  try {
+    await mkdir(dirname(file), { recursive: true });
+    // Coolify makes each such file executable, and templates use them as entry points.
+    await writeFile(file, text, { flag: 'wx', mode: 0o755 });
+    return true;
+  } catch (error) {
+    if (isErrno(error, 'EEXIST', 'ENOTDIR', 'EISDIR', 'ENOENT', 'ELOOP', 'ENAMETOOLONG')) return false;
+    throw error;
+  }
+}

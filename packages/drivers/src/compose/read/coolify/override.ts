@@ -1,0 +1,39 @@
+// What Coolify adds to each template, as a compose file that overrides it. Pure.
+import { addressVariableOf } from '@idunn/release';
+import { tableOf } from '../grants/findings.ts';
+import type { TemplateService } from './service.ts';
+
+/** Where Compose finds all the project's variables. Coolify gives them to every container. */
+export const TEMPLATE_ENV_FILE = '/.idunn/template.env';
+
+export function overrideFor(services: readonly TemplateService[], declaredVolumes: readonly string[]): object {
+  const awaited = services
+    .flatMap(({ written }) => Object.entries(tableOf(written['depends_on'])))
+    .flatMap(([name, how]) => (tableOf(how)['condition'] === 'service_completed_successfully' ? name : []));
+  // Several files may each have a part of one service.
+  const additions = Array.from(
+    Map.groupBy(services, ({ name }) => name),
+    ([name, parts]) => {
+      const has = (key: string): boolean => parts.some(({ written }) => Boolean(written[key]));
+      const keepsRunning = !has('restart') && !has('exclude_from_hc') && !awaited.includes(name);
+      const environment = new Map(parts.flatMap((part) => part.environment));
+      const addition = {
+        env_file: [TEMPLATE_ENV_FILE],
+        environment: Object.fromEntries([...environment].flatMap(([key, value]) => filledIn(key, value))),
+        ...(keepsRunning && { restart: 'unless-stopped' }),
+        ...(has('networks') && { networks: { default: {} } }),
+      };
+      return [name, addition];
+    },
+  );
+  const undeclared = services.flatMap((one) => one.namedVolumes).filter((name) => !declaredVolumes.includes(name));
+  return { services: Object.fromEntries(additions), volumes: Object.fromEntries(undeclared.map((name) => [name, {}])) };
+}
+
+/** An empty value stands for the variable of that name, and the path of a site for its whole address. */
+function filledIn(name: string, value: string | null): readonly (readonly [string, string])[] {
+  const site = addressVariableOf(name);
+  if (site !== null && (value === '' || value?.startsWith('/')))
+    return [[name, `\${${site.port === null ? name : name.replace(/_\d+$/, '')}:-}`]];
+  return value === '' && /^[A-Za-z_]\w*$/.test(name) ? [[name, `\${${name}:-}`]] : [];
+}

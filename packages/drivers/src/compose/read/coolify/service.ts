@@ -1,0 +1,45 @@
+// What Coolify reads in one service of a template, before any interpolation. Pure.
+import { itemsOf, tableOf } from '../grants/findings.ts';
+
+type Written = Readonly<Record<string, unknown>>;
+/** The value is `null` for a bare name. */
+type Assignment = readonly [name: string, value: string | null];
+
+export interface TemplateService {
+  readonly name: string;
+  readonly written: Written;
+  readonly environment: readonly Assignment[];
+  readonly namedVolumes: readonly string[];
+  readonly contents: readonly (readonly [source: string, text: string])[];
+}
+
+const VOLUME_NAME = /^\w[\w.-]*$/;
+
+export function serviceOf(name: string, written: Written): TemplateService {
+  const mounts = itemsOf(written['volumes'] ?? []).map(
+    (one): Written => (typeof one === 'string' ? { source: /^([^:]*):/.exec(one)?.[1] } : tableOf(one)),
+  );
+  return {
+    name,
+    written,
+    environment: assignmentsOf(written['environment']),
+    namedVolumes: mounts.flatMap(({ type = 'volume', source }) =>
+      type === 'volume' && typeof source === 'string' && VOLUME_NAME.test(source) ? source : [],
+    ),
+    contents: mounts.flatMap(({ source, content }) =>
+      typeof source === 'string' && typeof content === 'string' ? [[source, content] as const] : [],
+    ),
+  };
+}
+
+function assignmentsOf(environment: unknown): readonly Assignment[] {
+  return itemsOf(environment ?? []).flatMap((item): Assignment[] => {
+    if (typeof item === 'string') {
+      const [name = '', value = null] = item.split(/=(.*)/s);
+      return [[name, value]];
+    }
+    return Object.entries(tableOf(item)).flatMap(([name, value]): Assignment[] =>
+      value === null || typeof value === 'string' ? [[name, value]] : [],
+    );
+  });
+}

@@ -1,0 +1,72 @@
+// The containers for which a template asks a domain, by a key `SERVICE_URL_*` or `SERVICE_FQDN_*`. Pure.
+import { addressVariableOf } from '@idunn/release';
+import type { TemplateService } from './service.ts';
+
+export interface TemplateSite {
+  readonly service: string;
+  readonly port: number | null;
+  /** The middle of its variables' names. */
+  readonly label: string;
+  /** Empty, or a path such as `/api`. */
+  readonly path: string;
+}
+
+/** Such a container leads to the other sites. */
+const PROXY_IMAGE = /^(?:nginx|caddy|traefik)\b/;
+
+export const labelOf = (service: string): string => service.replaceAll(/\W/g, '_').toUpperCase();
+
+/** Such a key declares a site. With any other value, it is the user's own variable. */
+const declaresSite = (name: string, value: string | null): boolean =>
+  addressVariableOf(name) !== null && /^(?:\/[\w./~-]*|\$\{?SERVICE_(?:URL|FQDN)_\w+\}?)?$/.test(value ?? '');
+
+/** `names` are the variables that the file uses, and `mainPort` comes from its comment `# port:`. */
+export function sitesOf(
+  services: readonly TemplateService[],
+  names: readonly string[],
+  mainPort: number | null,
+): readonly TemplateSite[] {
+  const declared = services.flatMap(({ name: service, environment }) =>
+    environment.flatMap(([name, value]) => {
+      const variable = declaresSite(name, value) ? addressVariableOf(name) : null;
+      const path = value?.startsWith('/') ? value.replace(/\/$/, '') : '';
+      return variable === null ? [] : { ...variable, service, path };
+    }),
+  );
+  // A mere reference declares a site too, if it has the name of a service.
+  const referred = names.flatMap((name) => {
+    const variable = addressVariableOf(name);
+    const service = services.find((one) => labelOf(one.name) === variable?.label)?.name;
+    if (variable === null || service === undefined) return [];
+    return declared.some(({ label }) => label === variable.label) ? [] : { ...variable, service, path: '' };
+  });
+  const all = [...declared, ...referred];
+  const isAlone = new Set(all.map(({ service }) => service)).size === 1;
+  const portOf = (service: string): number | null =>
+    all.find((one) => one.service === service && one.port !== null)?.port ?? (isAlone ? mainPort : null);
+  const proxies = services.filter(({ written }) => PROXY_IMAGE.test(String(written['image']))).map(({ name }) => name);
+  const rank = ({ service, path, port }: TemplateSite): number =>
+    4 * Number(path !== '') + 2 * Number(!proxies.includes(service)) + Number(port !== mainPort);
+  return all
+    .map((site) => ({ ...site, port: site.port ?? portOf(site.service) }))
+    .toSorted((one, other) => rank(one) - rank(other));
+}
+
+/** Each site has a URL and an FQDN, whichever of them the file names. */
+export const addressNames = (sites: readonly TemplateSite[], names: readonly string[]): readonly string[] => [
+  ...new Set([
+    ...sites.flatMap(({ label }) => [`SERVICE_URL_${label}`, `SERVICE_FQDN_${label}`]),
+    ...names.filter((name) => addressVariableOf(name) !== null),
+  ]),
+];
+
+/** The sites that a variable may stand for, the likeliest first. */
+export function sitesNamedBy(sites: readonly TemplateSite[], name: string): readonly TemplateSite[] {
+  const variable = addressVariableOf(name);
+  const labelled = sites.filter(({ label }) => label === variable?.label);
+  const exact = labelled.filter(({ port }) => port === variable?.port);
+  return exact.length > 0 ? exact : labelled;
+}
+
+/** As `compose.website` spells it. */
+export const siteName = ({ service, port }: TemplateSite): string => (port === null ? service : `${service}:${port}`);

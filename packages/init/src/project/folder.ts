@@ -1,0 +1,87 @@
+// What a project uses of its folder. Only the server has Compose, so Idunn's own reader must tell what to send there.
+import { posix } from 'node:path';
+import { valueOf } from '../compose/interpolate.ts';
+import { loadCompose } from '../compose/load.ts';
+import { type ComposeService, listed, tableOf } from '../compose/service.ts';
+import type { FoundProjectFiles } from './files.ts';
+
+export interface FolderMount {
+  readonly path: string;
+  /** No container writes there, or its names are those of configuration. Any other directory counts as data. */
+  readonly isConfiguration: boolean;
+  readonly isWritable: boolean;
+}
+
+/** All paths begin at the folder, and lie in it. */
+export interface FolderUse {
+  /** Compose files, Dockerfiles and the like. */
+  readonly files: readonly string[];
+  /** Env files and the files of secrets, which no commit may hold. */
+  readonly secrets: readonly string[];
+  readonly builds: readonly { readonly context: string; readonly dockerfile: string }[];
+  readonly mounts: readonly FolderMount[];
+}
+
+const CONFIGURATION = /^\/etc\/|\b(?:conf|configs?|entrypoint|initdb|scripts|templates|html|public|static|site|src)\b/i;
+const DATA = /data\b|^\/var\/(?:lib|log)\/|\b(?:uploads?|storage|media|logs?|backups?|cache|letsencrypt|acme)\b/i;
+
+const normal = (path: string): string => posix.join(path, '.').replace(/(?<=.)\/$/, '');
+const isInside = (path: string): boolean => !/^(?:[/~]|\.\.(?:\/|$))|:/.test(path);
+const pathsIn = (values: readonly unknown[]): readonly string[] =>
+  values.flatMap((one) => (typeof one === 'string' ? normal(valueOf(one).text) : [])).filter(isInside);
+
+/** `read` answers the text of a file in the folder. Throws for a malformed compose file. */
+export function folderUse(project: FoundProjectFiles, read: (path: string) => string | undefined): FolderUse {
+  const { dockerfile } = project;
+  if (dockerfile !== undefined)
+    return { files: [dockerfile], secrets: [], builds: [{ context: '.', dockerfile }], mounts: [] };
+  const { services, inactive, sources, top } = loadCompose(project.files, (path) => {
+    const text = isInside(path) ? read(path) : undefined;
+    return text === undefined ? undefined : { path, text, isTracked: true };
+  });
+  const all = [...services, ...inactive];
+  const filesOf = (key: string) => Object.values(tableOf(top[key])).map((one) => tableOf(one)['file']);
+  const isComposeFile = (path: string): boolean => project.files.includes(path) || /\.(?:ya?ml|json)$/.test(path);
+  const builds = all.flatMap(buildsOf);
+  return {
+    files: pathsIn([
+      ...sources.filter(isComposeFile),
+      ...builds.map((build) => build.dockerfile),
+      ...filesOf('configs'),
+      ...all.flatMap(({ written }) => listed(written['label_file'])),
+    ]),
+    secrets: pathsIn([...sources.filter((path) => !isComposeFile(path)), ...filesOf('secrets')]),
+    builds,
+    mounts: mountsOf(all, tableOf(top['volumes']), ['.', ...builds.map(({ context }) => context)]),
+  };
+}
+
+function buildsOf({ build, written }: ComposeService): FolderUse['builds'] {
+  if (build === undefined) return [];
+  const further = listed(tableOf(written['build'])['additional_contexts']).flatMap((one) =>
+    typeof one === 'string' ? one.replace(/^[^=]*=/, '') : Object.values(tableOf(one)),
+  );
+  return pathsIn([build.context, ...further]).map((context) => ({ context, dockerfile: build.dockerfile }));
+}
+
+function mountsOf(
+  services: readonly ComposeService[],
+  volumes: Readonly<Record<string, unknown>>,
+  sourceFolders: readonly string[],
+): readonly FolderMount[] {
+  const uses = services
+    .flatMap(({ mounts }) => mounts)
+    .flatMap(({ type, source, target, isReadOnly }) => {
+      const written = type === 'bind' ? source.text : tableOf(tableOf(volumes[source.text])['driver_opts'])['device'];
+      return pathsIn(source.unset ? [] : [written]).map((path) => ({ path, target, isReadOnly }));
+    });
+  return Array.from(
+    Map.groupBy(uses, ({ path }) => path),
+    ([path, alike]) => {
+      const names = [path, ...alike.map(({ target }) => target)];
+      const isNamedSo = names.some((name) => CONFIGURATION.test(name)) && !names.some((name) => DATA.test(name));
+      const isWritable = alike.some(({ isReadOnly }) => !isReadOnly);
+      return { path, isWritable, isConfiguration: !isWritable || isNamedSo || sourceFolders.includes(path) };
+    },
+  );
+}

@@ -1,0 +1,57 @@
+// The calls about a Compose project that has no repository. Idunn keeps each version of its files as a commit.
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+import { projectSurvey } from './project-survey.ts';
+
+const text = z.string().min(1).max(262_144);
+
+/** `mode` and `id` are Git's. */
+const storedFile = z.object({ path: z.string(), mode: z.enum(['100644', '100755', '120000']), id: z.string() });
+export type StoredFile = z.infer<typeof storedFile>;
+
+/** The newest version, which need not be the live one. */
+export const storedProject = z.object({
+  schema: z.literal('idunn.stored-project/v1'),
+  target: z.string(),
+  commit: z.string(),
+  isFromPage: z.boolean(),
+  files: z.array(storedFile),
+  /** The compose files, or else the Dockerfile. */
+  texts: z.array(z.object({ path: z.string(), text: z.string() })),
+  /** The files that the binding names. Without any, Idunn takes those that Compose would take. */
+  namedFiles: z.array(z.string()),
+  /** The grants that reach the machine. With any, the page cannot edit the files. */
+  machineGrants: z.array(z.string()),
+});
+export type StoredProject = z.infer<typeof storedProject>;
+
+export const editProjectRequest = z.strictObject({
+  ...reasonShape,
+  /** The version that was edited. The request is refused if there is a newer one. */
+  commit: z.string().max(64),
+  texts: z.array(z.strictObject({ path: z.string().max(1_024), text })).max(16),
+});
+export type EditProjectRequest = z.infer<typeof editProjectRequest>;
+
+export const pasteProjectRequest = z.strictObject({
+  ...reasonShape,
+  target: z.string().max(128),
+  /** The compose file. */
+  text,
+  /** The text of a .env file. */
+  envText: text.optional(),
+  /** `SERVICE:PORT`, or `none`. The default is the likeliest. */
+  website: z.string().min(1).max(256).optional(),
+  /** Adds the service, with the grant `root` and no other. Without this, nothing is kept. */
+  adds: z.boolean().optional(),
+});
+export type PasteProjectRequest = z.infer<typeof pasteProjectRequest>;
+
+export const pastedProject = z.object({
+  schema: z.literal('idunn.pasted-project/v1'),
+  target: z.string(),
+  website: z.string().nullable(),
+  /** Its `neededGrants` are those beside `root`. */
+  survey: projectSurvey,
+});
+export type PastedProject = z.infer<typeof pastedProject>;

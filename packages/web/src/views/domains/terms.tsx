@@ -1,0 +1,9 @@
+/** The checkbox `terms`, which a fleet's first certificate needs. */
+export const Terms = () => (
+  <label>
+    <input required type="checkbox" name="terms" /> Get certificates from Let’s Encrypt. I agree to{' '}
+    <a href="https://letsencrypt.org/repository/" target="_blank" rel="noreferrer">
+      its terms
+    </a>
+  </label>
+);
