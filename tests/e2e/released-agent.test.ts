@@ -75,6 +75,8 @@ test(`the agent of ${RELEASE} under this daemon`, { skip: lacksRelease(RELEASE) 
     ]) {
       assert.match(await fails(...line.split(' ')), TOO_OLD, line);
     }
+    const drafted = await fleet.client.draftProject('shop', { machine: 'raven', commit: 'a'.repeat(40) });
+    assert.match(JSON.stringify(drafted), TOO_OLD);
     const listed = await fleet.client.releases('echo');
     assert.ok(listed.ok);
     const exported = await fleet.client.exportBuild(listed.value.releases[0]?.build ?? '');

@@ -296,11 +296,13 @@ const CALLS_BY_POWER = {
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
   exec: 'exec.start',
+  compose: 'projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned containers.newerImages',
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download',
 };
 const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove traffic.checks
-  certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke`;
+  certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
+  containers.status,usage,writes`;
 /** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
 const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|agent)\./;
 
@@ -331,4 +333,26 @@ test('without its power a rollout’s share can be ended, and not set', async (t
   const share = (order: object | null) =>
     codeOf({ method: 'route.share', ...CALLS.get('route.share')?.about('web', order) });
   assert.deepEqual([await share({ percent: 5 }), await share(null)], ['agent-not-granted', null]);
+});
+
+test('another Compose project is read or taken over only with a grant that names it', async (t) => {
+  const granted = [
+    ...ALL.slice(0, 2),
+    'powers = ["route", "compose", "uploads", "migrations", "backups", "restore"]',
+    ...NODE,
+  ];
+  const { write, codeOf } = machine(t, ...granted, '[grants]', 'ghostlight = ["take-over:other"]');
+  const manager = { driver: 'compose', grants: ['root'], ports: [], takeOver: 'old' };
+  const moving = { ...plan, launch: { ...launch, manager } };
+  const call = (method: string, request: object) => codeOf({ method, ...CALLS.get(method)?.about(request) });
+  const codes = () =>
+    Promise.all([
+      call('projects.survey', { target, secrets: [], takeOver: 'old' }),
+      call('migration.rehearse', { plan: moving }),
+      call('migration.moveIn', { plan: moving, step: 'copy' }),
+      call('migration.moveIn', { plan: moving, step: 'return' }),
+    ]);
+  assert.deepEqual(await codes(), ['agent-not-granted', 'agent-not-granted', 'agent-not-granted', null]);
+  write(...granted, '[grants]', 'ghostlight = ["take-over:old"]');
+  assert.deepEqual(await codes(), [null, null, null, null]);
 });

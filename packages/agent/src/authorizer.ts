@@ -2,13 +2,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Refusal, refusal, unknown } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
-import type { HostPort } from '@idunn/release';
+import { type HostPort, projectOf, withCommandSecrets } from '@idunn/release';
 import { backupPaths, Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfCall } from './powers.ts';
 import { whyMissing } from './replaced.ts';
 
-export interface AuthorizerContext extends Pick<AgentHome, 'config' | 'directory' | 'directories'> {
+export interface AuthorizerContext extends Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'> {
   readonly system: Pick<AgentHome['system'], 'checkReplaced'>;
   readonly machine: string;
   /** True if the target has a signer on this machine, which means that it was granted at some time. */
@@ -38,21 +38,25 @@ export function createAuthorizer(
     const begins = /^(?:release|site)\./.test(method) ? plan !== undefined : (launch ?? call.route) !== undefined;
     const called = call.onlyEnds === true ? [] : powersOfCall(method);
     const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
+    // A launch alone takes nothing over, so a restart needs no such grant.
+    const takeOver = call.takeOver ?? projectOf(plan?.launch)?.takeOver;
     const needs = needsOf(
       begins
-        ? { ...(plan ?? call), migrates: method.startsWith('migration.') }
-        : { target: isExcused ? undefined : target, state, paths: call.paths },
+        ? { ...(plan ?? call), takeOver, migrates: method.startsWith('migration.') }
+        : { target: isExcused ? undefined : target, state, paths: call.paths, secrets: call.secrets, takeOver },
     );
     // A call that starts nothing needs no power for its state, or else nobody could lock a program out.
     const powers = [...(begins ? needs.powers : []), ...called];
+    if (withCommandSecrets(call.secrets ?? []).some((one) => 'storedFor' in one)) powers.push('secrets');
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
     if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
     const grants = new Grants(context);
+    // `migrationsWithinGrants` deals with the grants of a project's live version.
     const lacking =
       grants.whyNot(context.machine, { ...needs, powers, paths }) ??
-      (incumbent ? grants.whyNot(context.machine, needsOf({ ...incumbent, runners: {} })) : null);
+      (incumbent ? grants.whyNot(context.machine, { ...needsOf({ ...incumbent, runners: {} }), grants: [] }) : null);
     if (lacking !== null || granted.replaces.length === 0) return lacking;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);

@@ -17,9 +17,11 @@ import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
 import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
+import { projectPorts, secretsOfProjects } from './projects.ts';
 import { receiveSecrets } from './secrets.ts';
 import { frozenSource } from './source.ts';
 import { createTransfers } from './transfers.ts';
+import { migrationsWithinGrants, stopsWithinGrants } from './withdrawn.ts';
 
 interface Standing {
   readonly enrolment: AgentEnrolment;
@@ -33,6 +35,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'release.seal',
   'workload.start',
   'workload.stop',
+  'workload.stopKept',
   'upkeep.removeState',
   'exec.start',
   'backups.read',
@@ -129,8 +132,10 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const { workload, attendant, logs, upkeep, teardown } = host;
   const [logLink, logRefusal] = [onChange(log), onChange(log)];
   attendant.link.onStanding(() => logLink('attendant', `its link is ${attendant.link.standing().kind}`));
+  for (const [target, values] of await secretsOfProjects(home, host)) received.recall(target, values);
   const running = await watchLaunched(workload, log);
   host.beginAttending();
+  host.endProjectExecs().catch((fault: unknown) => log('exec', String(fault)));
   await host.resumeTraffic();
   if (config.read().granted.powers.includes('containers')) host.endLeftoverBuilds();
 
@@ -153,11 +158,16 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const context = { ...home, machine, wasGranted: (target: string) => keyring.anchors(target).length > 0 };
   const logWhy = (why: Refusal): void => logRefusal('refused', `${why.reason} ${why.remedy}`);
   const authorized = authorizedHost(context, host.facts, (one) => keyring.admit(one));
+  const forgetDraft = (target: string): Promise<unknown> =>
+    source.forgetPushed(target, new AbortController().signal).finally(() => received.forget(target));
+  const { containers, ...onEverySystem } = host;
   const ports: AgentPorts = {
-    ...host,
-    ...(system.platform === 'linux' && { secrets: received.port }),
+    ...onEverySystem,
+    ...(system.platform === 'linux' && { secrets: received.port, ...projectPorts(home, machine, host, forgetDraft) }),
+    ...(host.migration && { migration: migrationsWithinGrants(home, host.migration) }),
     workload: {
       ...workload,
+      ...stopsWithinGrants(home, machine, workload),
       start: (request) => presence.open(request.activation.activation).then(() => workload.start(request)),
       retire: (target, activation) => workload.retire(target, activation).then(() => presence.close(activation)),
     },
@@ -212,7 +222,8 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       callee.close();
       const left = await runningLaunches(workload);
       for (const { target, pid } of left ?? []) {
-        log('programs', pid === null ? `${target} may have left a process` : `${target} runs on as process ${pid}`);
+        const withoutPid = containers.has(target) ? 'runs on in its containers' : 'may have left a process';
+        log('programs', `${target} ${pid === null ? withoutPid : `runs on as process ${pid}`}`);
       }
       if (left?.length === 0) await Promise.all([teardown.stopAttendant(), teardown.stopIdleTraffic()]);
       await host.close();

@@ -14,10 +14,13 @@ import {
   migrationRuns,
   type PlanParts,
   plannedSecrets,
+  projectOf,
+  type SecretGrant,
   type StateContract,
   sitePaths,
   withCommandSecrets,
 } from '@idunn/release';
+import { type Allowance, allowOption, listOf } from './allow.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfFeature } from './powers.ts';
 
@@ -28,20 +31,32 @@ export interface AgentNeeds {
   readonly programs: readonly string[];
   /** State roots, secret and certificate files, the places of static releases, mounts and devices. */
   readonly paths: readonly string[];
+  /** What a Compose project reaches on the machine, in the words of its binding. */
+  readonly grants?: readonly string[];
 }
+
+/** Most projects use these too. The first refusal offers them, so that the owner is asked only once. */
+const USUAL_FOR_PROJECTS: readonly AgentPower[] = ['route', 'secrets', 'acme'];
+
+const isPort = (grant: string): boolean => grant.startsWith('port:');
 
 interface Asked extends PlanParts {
   readonly target?: string | undefined;
   readonly health?: HealthContract | undefined;
   /** The call runs the plan's migrations, even those that its binding does not permit. */
   readonly migrates?: boolean;
+  readonly takeOver?: string | undefined;
   readonly paths?: readonly string[] | undefined;
+  readonly secrets?: readonly SecretGrant[] | undefined;
 }
 
 /** Programs inside a release are not listed, because the target's grant covers them. */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state = null, health, route, site, runners = {} } = asked;
-  const secrets = withCommandSecrets(plannedSecrets({ ...(launch && { launch }), runners, state }));
+  const secrets = withCommandSecrets([
+    ...plannedSecrets({ ...(launch && { launch }), runners, state }),
+    ...(asked.secrets ?? []),
+  ]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
   const features = featuresOfPlan(asked);
   const runs = asked.migrates === true || features.includes('migration') ? migrationRuns(asked) : [];
@@ -52,9 +67,17 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const stores = state ? [...state.stores, ...mounted].map(({ path }) => join(state.root, path)) : [];
   // The programs of a container are files of its image.
   const onHost = Object.values(runners).filter(({ kind }) => kind !== 'container');
+  // Before each build and start, this machine's driver refuses a model that needs more than these grants (I11).
+  const { grants = [], ports = [] } = projectOf(launch) ?? {};
+  const listens = ports.length > 0 || grants.some(isPort);
   return {
     target,
-    powers: features.flatMap(powersOfFeature),
+    powers: [...features.flatMap(powersOfFeature), ...(listens ? powersOfFeature('route') : [])],
+    // The power `compose` covers root inside a container.
+    grants: [
+      ...grants.filter((grant) => grant !== 'root' && !isPort(grant)),
+      ...(asked.takeOver === undefined ? [] : [`take-over:${asked.takeOver}`]),
+    ],
     programs: [
       ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
@@ -76,10 +99,10 @@ const leaves = (state: StateContract) => (store: string) => !holds(state.root, s
 
 /** A snapshot of agent.toml, for checking a call's needs. */
 export class Grants {
-  readonly #home: Pick<AgentHome, 'config' | 'directory' | 'directories'>;
+  readonly #home: Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'>;
   readonly #granted: AgentFile;
 
-  constructor(home: Pick<AgentHome, 'config' | 'directory' | 'directories'>) {
+  constructor(home: Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'>) {
     this.#home = home;
     this.#granted = home.config.read().granted;
   }
@@ -98,6 +121,11 @@ export class Grants {
     return isAbsolute(path) && this.#ownIn(real) === undefined && places.some((place) => holds(realOf(place), real));
   }
 
+  /** A call without a target starts nothing. It only compares a launch's secrets. */
+  lackedGrants({ target, grants = [] }: AgentNeeds): readonly string[] {
+    return target === undefined ? [] : grants.filter((grant) => !this.#grantsOf(target).includes(grant));
+  }
+
   /** Returns a refusal that lists every line missing from agent.toml, or `null` if everything is granted. */
   whyNot(machine: string, needs: AgentNeeds): Refusal | null {
     const { file } = this.#home.config;
@@ -111,25 +139,51 @@ export class Grants {
       const remedy = `Name another path in the binding, such as one in ${join(this.#home.directory, 'data')}.`;
       return refusal('agent-not-granted', `${path} overlaps ${own}, which the agent of ${machine} keeps.`, { remedy });
     }
+    const { target: project = '' } = needs;
+    const had = this.#grantsOf(project);
+    const grants = this.lackedGrants(needs);
     const lacking = [
       ...targets.map((target) => `the target ${target}`),
       ...powers.map((power) => `the power ${power}`),
       ...programs,
       ...paths,
+      ...grants,
     ];
     if (lacking.length === 0) return null;
+    const reason = `The owner of ${machine} has not granted ${lacking.join(', ')}.`;
+    if (needs.powers?.includes('compose') === true && programs.length === 0) {
+      const allowance = { targets, powers, places: paths.map(realOf), grants: { [project]: grants } };
+      return refusal('agent-not-granted', reason, { remedy: this.#howToAllow(machine, allowance) });
+    }
     const lines = [
       ...(targets.length === 0 ? [] : [`targets = ${listOf([...this.#granted.targets, ...targets])}`]),
       ...(powers.length === 0 ? [] : [`powers = ${listOf([...this.#granted.powers, ...powers])}`]),
       ...(paths.length === 0 ? [] : [`places = ${listOf([...this.#granted.places, ...paths.map(realOf)])}`]),
+      ...(grants.length === 0 ? [] : ['[grants]', `${project} = ${listOf([...had, ...grants])}`]),
       ...(programs.length === 0 ? [] : ['[programs]', ...this.#programLines(programs)]),
     ];
-    return refusal('agent-not-granted', `The owner of ${machine} has not granted ${lacking.join(', ')}.`, {
+    return refusal('agent-not-granted', reason, {
       remedy:
         `On ${machine}, grant that in ${file}. ` +
         'A line replaces the one with the same key, and [programs] stands only once. The agent needs no restart.',
       detail: { lines },
     });
+  }
+
+  #grantsOf(target: string): readonly string[] {
+    return new Map(Object.entries(this.#granted.grants)).get(target) ?? [];
+  }
+
+  #howToAllow(machine: string, allowance: Allowance): string {
+    const { command = 'node idunn-agent' } = this.#home;
+    const isLacking = (power: AgentPower): boolean => !this.#granted.powers.includes(power);
+    const offered = isLacking('compose')
+      ? [...powersOfFeature('compose'), ...USUAL_FOR_PROJECTS].filter(isLacking)
+      : [];
+    const option = allowOption({ ...allowance, powers: [...new Set([...allowance.powers, ...offered])] });
+    const what = offered.length === 0 ? 'that' : 'that, and what else most projects use';
+    const scope = allowance.powers.length === 0 ? '' : `A power holds for every service of ${machine}. `;
+    return `${scope}To allow ${what}, run as root on ${machine}: ${command} ${option}`;
   }
 
   /** The agent directory that contains the path or is contained in it, if any. */
@@ -148,8 +202,6 @@ export class Grants {
     });
   }
 }
-
-const listOf = (words: readonly string[]): string => `[${words.map((word) => JSON.stringify(word)).join(', ')}]`;
 
 /** The backup paths that need a grant. The agent's own directory for the target's backups needs none. */
 export function backupPaths(directories: Directories, { target, backups = [] }: CallSubject): readonly string[] {

@@ -20,6 +20,8 @@ import { type AgentConfig, openConfig } from './config.ts';
 /** The dependencies that the entry point injects. */
 export interface AgentEdges {
   readonly version: string;
+  /** How the machine's owner runs this agent, for messages. */
+  readonly command?: string;
   readonly system: HostSystem;
   readonly environment: SystemEnvironment;
   readonly clock: Clock;

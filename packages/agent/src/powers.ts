@@ -6,6 +6,8 @@ const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   nomad: ['nomad'],
   container: ['containers'],
   'container-steps': ['containers'],
+  // Each deployment takes a snapshot, and a failed one may restore it.
+  compose: ['compose', 'uploads', 'migrations', 'backups', 'restore'],
   contracts: ['contracts'],
   push: ['uploads'],
   prebuilt: ['uploads'],
@@ -41,6 +43,8 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   migration: 'migrations',
   // It changes only a copy. If the plan has a migration, its feature needs the powers for that.
   'migration.replay': 'route',
+  projects: 'compose',
+  containers: 'compose',
   secrets: 'secrets',
   transfers: 'uploads',
   'transfers.download': 'export',
@@ -56,6 +60,7 @@ const FREE: Readonly<Record<string, readonly string[]>> = {
   certificates: ['names', 'read', 'remove'],
   site: ['link', 'served', 'isRouted', 'withdraw', 'prune'],
   keys: ['retire'],
+  containers: ['status', 'usage', 'writes'],
   backups: ['discard'],
   migration: ['revoke'],
 };

@@ -1,8 +1,9 @@
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { DISMISSED } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { faultsOf, renderFaults } from '@idunn/release';
 import { Command, InvalidArgumentError } from 'commander';
+import { allow } from './allow.ts';
 import { askAgent, attachesSoon } from './control-socket.ts';
 import { examine } from './doctor.ts';
 import { type AgentEdges, type AgentHome, nameOf, openHome, readEnrolment } from './home.ts';
@@ -34,10 +35,11 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .description('Runs the programs of an Idunn fleet on this machine, as far as agent.toml grants.')
     .version(edges.version)
     .option('--config <file>', 'what this machine grants (default: agent.toml in the agent’s folder)')
+    .option('--allow <key=value...>', 'add to targets, powers, places or grants.NAME in that file')
     .option('--json', 'print one JSON document')
     .configureHelp({ showGlobalOptions: true })
     .exitOverride(({ exitCode }) => exit(exitCode === 0 ? 0 : 2));
-  const options = () => program.opts<{ readonly config?: string; readonly json?: true }>();
+  const options = () => program.opts<{ readonly config?: string; readonly allow?: string[]; readonly json?: true }>();
 
   function tell(why: Refusal, status: number): void {
     const faults = faultsOf(why);
@@ -48,7 +50,12 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
   }
 
   async function act(work: (home: AgentHome) => Promise<Said>): Promise<void> {
-    const home = openHome(resolve(options().config ?? join(folder, 'agent.toml')), edges);
+    const usual = resolve(folder, 'agent.toml');
+    const { config = usual, allow: words } = options();
+    const file = resolve(config);
+    const command = file === usual ? self : `${self} --config "${file}"`;
+    const allowed = words === undefined ? ok(null) : await allow(file, words).catch(systemFault);
+    const home = allowed.ok ? openHome(file, { ...edges, command }) : allowed;
     const said = home.ok ? await work(home.value).catch(systemFault) : home;
     if (!said.ok) return tell(said.refusal, /^agent-re(?:moved|placed)$/.test(said.refusal.code) ? DISMISSED : 3);
     for (const line of options().json ? [JSON.stringify(said.value.json)] : said.value.lines) out(line);
@@ -63,6 +70,10 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
         })
       : done;
 
+  // The option needs no command. Without either, the program prints its help.
+  program.on('option:allow', () => {
+    program.action(() => act(async ({ config }) => lined(ok([`Wrote ${config.file}. The agent needs no restart.`]))));
+  });
   program
     .command('join')
     .description('join a fleet, with the address and the code that idunn machine add printed')

@@ -28,5 +28,11 @@ export function receiveSecrets({ record, signingKey }: KeyFile) {
       return ok('kept');
     },
   };
-  return { store, port, forget: (target: string): void => void byTarget.delete(target) };
+  return {
+    store,
+    port,
+    /** Takes over the values that the last agent had received. */
+    recall: (target: string, values: Map<string, Buffer>): void => void byTarget.set(target, values),
+    forget: (target: string): void => void byTarget.delete(target),
+  };
 }

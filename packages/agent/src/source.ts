@@ -1,6 +1,6 @@
 import type { GitSource, SecretSources } from '@idunn/drivers';
 import { openSource } from '@idunn/host';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FALLBACK_RECIPE, hostKeyOf, type SourcePort } from '@idunn/release';
 import type { AgentHome } from './home.ts';
 
@@ -14,7 +14,7 @@ export async function frozenSource(
   home: AgentHome,
   machine: string,
   secrets: SecretSources,
-): Promise<SourcePort & Pick<GitSource, 'push' | 'pushed'>> {
+): Promise<SourcePort & Pick<GitSource, 'push' | 'pushed' | 'forgetPushed'>> {
   const { config, directories, system, clock } = home;
   const git = await openSource(system, {
     directories,
@@ -51,7 +51,9 @@ export async function frozenSource(
   return {
     push: (...asked) => git.push(...asked),
     pushed: (...asked) => git.pushed(...asked),
+    forgetPushed: (...request) => git.forgetPushed(...request),
     resolve: (request, signal) => git.resolve(request, signal),
+    addHistory: async (...request) => (await git.addHistory?.(...request)) ?? ok(null),
     async stage(target, facts, stage, signal, listener) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;
       const isBound = recipePath === FALLBACK_RECIPE;

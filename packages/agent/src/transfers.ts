@@ -43,23 +43,30 @@ export function createTransfers(
     return outcome.ok ? outcome : refused({ ...outcome.refusal, reason: `On ${machine}: ${outcome.refusal.reason}` });
   }
 
-  const keep = (...[plan, what, content, signal]: Parameters<TransferPort['upload']>): Promise<Outcome<unknown>> => {
+  const keep = async (
+    ...[plan, what, content, signal]: Parameters<TransferPort['upload']>
+  ): Promise<Outcome<unknown>> => {
     const { target, source, prebuilt } = plan;
     switch (what.kind) {
       case 'commit':
         // The daemon has applied push_max_bytes, and sends only commits that it keeps.
-        return git.push({ ...source, target, preview: false, limitBytes: Infinity }, content, signal);
+        return git.push(
+          { ...source, ...(what.tags && { tags: what.tags }), target, preview: false, limitBytes: Infinity },
+          content,
+          signal,
+        );
       case 'artifact':
         return storeUpload({ cache, clock, ids }, { target, content, limitBytes: prebuilt?.maxBytes ?? 0 });
       case 'build':
+        if (!('schema' in plan)) return refused(refusal('request-invalid', 'The upload of a build needs its plan.'));
         return takeArrivedExport(builds, { ...what, cache, ids, plan, archive: content });
     }
   };
 
   const port: TransferPort = {
-    prepare: ({ target, source, prebuilt }, last) =>
+    prepare: ({ target, source, prebuilt, ...rest }, last) =>
       here(`Reading the uploads of ${target}`, async () => {
-        served.set(target, last);
+        if ('schema' in rest) served.set(target, last);
         const commits =
           source.origin === PUSHED_ORIGIN ? await git.pushed(target, new AbortController().signal) : ok([]);
         if (!commits.ok) return commits;

@@ -38,6 +38,7 @@ import { fullDisk } from './full-disk.ts';
 import { probeExternal } from './graph/probe.ts';
 import { Agents } from './machines/agents.ts';
 import { machineParts } from './machines/compose.ts';
+import { fleetContainers } from './machines/containers.ts';
 import { machinePorts } from './machines/engine-ports.ts';
 import { composeNotify, type Notify } from './notify/compose.ts';
 import { checkSecrets } from './notify/notifiers.ts';
@@ -196,9 +197,9 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     usage: sampler,
     previews: previews.previews,
     deploymentLogs: drivers.deploymentLogs,
-    projectOf: projectReader(context.store, drivers.hosts.local.containers),
+    projectOf: projectReader(context.store, fleetContainers(context, drivers.hosts, engine)),
     writes: async (target: string, activation?: string) =>
-      (await projectWriteNotes(context, drivers.hosts.local.containers, target)) ??
+      (await projectWriteNotes(context, fleetContainers(context, drivers.hosts, engine), target)) ??
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
     drafting: { context, drivers },
     forge,

@@ -54,6 +54,7 @@ import { whoseLog } from './logs/whose-log.ts';
 import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
+import { machineForPlanning } from './machines/projects.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { whyDashboardName } from './page/domain-record.ts';
 import { planWithTemplate } from './project-binding/template.ts';
@@ -144,7 +145,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     served: (target) => builtLast(context.store, target),
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),
-    otherMachine: (name) => agents.forPlanning(name),
+    otherMachine: (name) => machineForPlanning(context, agents, source, name),
     machineFacts: {
       carried: async (target) => (await (await packaged())?.secretNames(target)) ?? [],
     },

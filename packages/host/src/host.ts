@@ -40,8 +40,10 @@ export interface Host extends MachinePorts {
   readonly certificates?: CertificatePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly traffic?: TrafficPort;
-  /** Whether this machine can run Compose projects. Only the daemon's own has it. */
+  /** Whether this machine can run Compose projects. A cluster has none. */
   readonly tryProjects?: () => Promise<DriverTrial>;
+  /** Absent on Windows, in a cluster, and on an older agent. */
+  readonly containers?: Omit<ProjectContainers, 'has'>;
 }
 
 /** The host of the Linux machine that this process runs on. */
@@ -62,6 +64,7 @@ export interface LocalHost extends Host {
   readonly logins?: WorkloadDriverOptions['logins'];
   readonly doctor: HostDoctor;
   readonly containers: ProjectContainers;
+  readonly tryProjects: () => Promise<DriverTrial>;
   /** Servers run only on the daemon's machine. Absent on Windows. */
   readonly redisWrites?: ReadRedisWrites;
   /** Copies a server's snapshot beside a backup of its app. `null` leaves that place empty. */
@@ -95,6 +98,8 @@ export interface LocalHost extends Host {
   readonly endLeftoverBuilds: () => void;
   /** Ends what is left of a command of an earlier daemon. An agent ends its commands when it loses the daemon. */
   readonly clearExec: (run: string, activation: string) => Promise<void>;
+  /** Ends the commands that a killed agent has left in containers. Call it before any new command starts. */
+  readonly endProjectExecs: () => Promise<void>;
   /** Starts to attend the programs that are watched. Call it once the running programs have been taken over. */
   readonly beginAttending: () => void;
   /** Aborts the backups under way, so that a stopping daemon does not wait for them. */

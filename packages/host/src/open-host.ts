@@ -171,6 +171,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
       await watched.clearExec(run);
       await runtime.linux?.workload.clearExec(run, activation);
     },
+    endProjectExecs: () => watched.clearExecs(),
     router: { ...traffic.router.driver, start: traffic.router.start },
     fileServer: traffic.fileServer,
     routeOfSite: (target) => traffic.siteRoutes.routeOf(target),

@@ -9,6 +9,7 @@ export { JOIN_CODE_MS, MAX_VALUE_BYTES } from './limits.ts';
 export { greetingSchema } from './messages.ts';
 export type * from './ports/agent-ports.ts';
 export { readsOf, SEALED_LAYERS, unreadBy } from './ports/calls.ts';
+export type { AgentProjects } from './ports/project-calls.ts';
 export { type RemoteOptions, type RemotePorts, remotePorts } from './ports/remote-ports.ts';
 export type { CallSubject } from './ports/row.ts';
 export { type SealSecret, type SecretsPort, storedSecretsOf } from './ports/secret-calls.ts';

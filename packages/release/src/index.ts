@@ -26,7 +26,13 @@ export {
   type Authorized,
   createAuthorizationStore,
 } from './authorization/store.ts';
-export { type WrittenVariable, withSetting, withVariable, withWorkloadText } from './binding/edit-environment.ts';
+export {
+  type WrittenVariable,
+  withSetting,
+  withTopLevel,
+  withVariable,
+  withWorkloadText,
+} from './binding/edit-environment.ts';
 export { type BoundVariable, givenVariables, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
 export { forgeOf } from './binding/forge.ts';
 export { isFromGit } from './binding/generated.ts';
@@ -166,7 +172,7 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
-export { hostsOverlap } from './project/ports.ts';
+export { hostsOverlap, usedAddresses } from './project/ports.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';
 export { IMAGE_LAYERS } from './recipe/schema.ts';

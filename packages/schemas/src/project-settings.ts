@@ -14,6 +14,8 @@ const commit = z.string().regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/);
 
 export const draftProjectRequest = z.strictObject({
   ...files,
+  /** The machine that runs the project. By default, the daemon's own. */
+  machine: word.optional(),
   profiles: words.optional(),
   commit,
 });
@@ -57,6 +59,7 @@ export const projectSettings = z.object({
   target: z.string(),
   /** The binding's path on the daemon's machine. */
   file: z.string(),
+  machine: z.exactOptional(z.string()),
   website: z.string().nullable(),
   listen: z.object({ host: z.string(), port: z.int() }).nullable(),
   domains: z.array(z.string()),

@@ -6,6 +6,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { git } from '../../../scripts/lib/ghostlight-source.mjs';
+import { ALL_ON_AGENT, addAgent, engineNameOf, runOnAgent } from './compose-agent.ts';
 import { docker, hostFile } from './compose-host.ts';
 import { type Fleet, makeFleet, type Ran, type Scope } from './fleet.ts';
 import { until } from './until.ts';
@@ -64,13 +65,16 @@ export async function composeFleet(scope: Scope, name?: string): Promise<Fleet> 
   await rm(join(fleet.directory, 'bindings/ghostlight.toml'));
   const file = join(fleet.directory, 'fleet.toml');
   await writeFile(file, (await readFile(file, 'utf8')).replace(/\n\[profiles\]\n.*\n/, ''));
+  if (ALL_ON_AGENT) await addAgent(scope, fleet);
   return fleet;
 }
 
 /** The ids of what the engine holds for a fleet, also for its copies. */
 export async function inEngine(fleet: Pick<Fleet, 'id'>, kind: 'container' | 'network' | 'volume'): Promise<string[]> {
   const all = kind === 'container' ? ['--all'] : [];
-  return lines(await docker(kind, 'ls', ...all, '--quiet', '--filter', `label=idunn.compose.fleet=${fleet.id}`));
+  return lines(
+    await docker(kind, 'ls', ...all, '--quiet', '--filter', `label=idunn.compose.fleet=${engineNameOf(fleet)}`),
+  );
 }
 
 export async function removeContainers(fleet: Pick<Fleet, 'id'>): Promise<void> {
@@ -96,11 +100,13 @@ export function projectAt(fleet: Fleet, name: string, repository: string): Proje
     const binding = await readFile(join(fleet.directory, `bindings/${name}.toml`), 'utf8');
     return pattern.exec(binding)?.[1] ?? assert.fail(`no ${pattern} in:\n${binding}`);
   };
+  const idunn = (words: readonly string[]): Promise<Ran> =>
+    runIn(repository, [fleet.command, '--fleet', fleet.directory, ...words]);
   const project: Project = {
     name,
     fleet,
     repository,
-    idunn: (...words) => runIn(repository, [fleet.command, '--fleet', fleet.directory, ...words]),
+    idunn: (...words) => (ALL_ON_AGENT ? runOnAgent(fleet, words, idunn) : idunn(words)),
     async must(...words) {
       const { code, out, err } = await project.idunn(...words);
       assert.equal(code, 0, `idunn ${words.join(' ')} ended with ${code}:\n${err}${out}`);
@@ -120,9 +126,9 @@ export function projectAt(fleet: Fleet, name: string, repository: string): Proje
     },
     url: async () => `http://127.0.0.1:${await fromBinding(/^listen = .*?\bport = (\d+)/m)}`,
     stateRoot: () => fromBinding(/^root = "(.+)"/m),
-    containers: () => containersOf(`idunn_${fleet.id}_${name}`),
+    containers: () => containersOf(`idunn_${engineNameOf(fleet)}_${name}`),
     async drained() {
-      const filter = `--filter=label=com.docker.compose.project=idunn_${fleet.id}_${name}`;
+      const filter = `--filter=label=com.docker.compose.project=idunn_${engineNameOf(fleet)}_${name}`;
       await until(
         async () => lines(await docker('ps', '--all', filter, '--format={{.Label "com.docker.compose.service"}}')),
         (services) => new Set(services).size === services.length,

@@ -24,6 +24,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${daemon}/domains/authority.ts`, rule: 'write', because: 'appends [acme] to fleet.toml' },
   { path: `${daemon}/full-disk.ts`, rule: 'write', because: 'holds room for the daemon’s start' },
   { path: `${drivers}/system/background/priority.ts`, rule: 'write', because: 'lowers priorities in /proc' },
+  { path: 'packages/agent/src/projects.ts', rule: 'write', because: 'makes the state root of a new project' },
   { path: 'packages/host/src/system/linux.ts', rule: 'write', because: 'makes the directories of the agent' },
   { path: 'packages/host/src/system/windows.ts', rule: 'write', because: 'makes the directories of the agent' },
   { path: 'packages/host/src/system/units.ts', rule: 'write', because: 'writes and removes the unit of the agent' },

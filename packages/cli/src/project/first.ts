@@ -53,6 +53,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     ...settingOfFiles(project.value),
     profiles,
     commit: source.value.minimum,
+    machine: options.machine,
   });
   if (!drafted.ok) return drafted;
   const discard = () => client.discardProject(target, {});

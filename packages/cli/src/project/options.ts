@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { collect } from '../program/arguments.ts';
+import { collect, machineName } from '../program/arguments.ts';
 
 /** The options of `up` that describe a Compose project. */
 export interface ProjectOptions {
@@ -11,6 +11,7 @@ export interface ProjectOptions {
   readonly allowRoot?: true;
   readonly compose?: readonly string[];
   readonly grant?: readonly string[];
+  readonly machine?: string;
   readonly website?: string;
   readonly takeOver?: string;
   readonly domain?: readonly string[];
@@ -33,6 +34,7 @@ export const NAMED_AFTER_FOLDER = '--named-after-folder';
 export const SETTINGS = [
   'compose',
   'grant',
+  'machine',
   'website',
   'takeOver',
   'domain',
@@ -63,6 +65,7 @@ export const settingOfTags = ({ followTags }: ProjectOptions): { followTags?: st
 export const projectOptions = (): readonly Option[] => [
   ...[
     new Option('--compose <file>', 'run this compose file or Dockerfile; repeat it for overrides').argParser(collect),
+    new Option('--machine <name>', 'run a new project on this machine, which has an agent').argParser(machineName),
     new Option('--website <container:port>', 'what visitors reach, or none').argParser(website),
     new Option('--follow-tags <time>', 'try new images and update, daily at a time such as 04:00; or off').argParser(
       timeOfDay,

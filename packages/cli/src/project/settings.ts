@@ -29,6 +29,10 @@ export async function applySettings(
   if (files?.ok === false) return files;
   const before = await client.changeProject(target, {});
   if (!before.ok) return before;
+  if (options.machine !== undefined && options.machine !== before.value.machine) {
+    const remedy = 'Leave out --machine, or move it with a backup: docs/guides/machines.md#move-a-service.';
+    return declined('request-invalid', `${target} is on ${before.value.machine}, and up moves no data`, remedy);
+  }
   const typed = options.website === 'none' ? undefined : options.website;
   const service = (typed ?? before.value.website)?.split(':')[0];
   const website = containerPort === undefined || service === undefined ? typed : `${service}:${containerPort}`;

@@ -5,6 +5,7 @@ import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { fleetContainers } from '../machines/containers.ts';
 import type { Notify } from '../notify/compose.ts';
 import { readServicePlan } from '../records.ts';
 import type { IdleProject } from './check.ts';
@@ -38,7 +39,7 @@ export async function followTags(
     idle: (target) => idleProject(context, api(), target),
     newerImages(target, release) {
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PULL_LIMIT_MS)]);
-      return drivers.hosts.local.containers.newerImages(target, release, signal);
+      return fleetContainers(context, drivers.hosts, api().engine).newerImages(target, release, signal);
     },
     refusalOf: async (id) => (await api().engine.transaction(id))?.result?.refusal?.code,
     isRunning: async (id) => (await api().engine.transaction(id))?.result === null,

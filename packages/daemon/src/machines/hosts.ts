@@ -16,6 +16,7 @@ import { retireSigners } from '../keys/retirement.ts';
 import { whoseLog } from '../logs/whose-log.ts';
 import type { Agents } from './agents.ts';
 import { remoteLogs } from './logs.ts';
+import { tryProjectsOn } from './projects.ts';
 import { asRefused } from './refusals.ts';
 import { type Transfers, transfersTo, type UploadSources } from './transfers.ts';
 
@@ -23,6 +24,8 @@ import { type Transfers, transfersTo, type UploadSources } from './transfers.ts'
 export interface Hosts {
   /** A name that no agent and no cluster has means the daemon's own machine. */
   on(machine: string): Host;
+  /** The ports that only an agent has. `null` for any other machine. */
+  agentOf(machine: string): RemotePorts | null;
   readonly local: LocalHost;
   readonly clusters: Clusters;
   /** Whether a machine's builds, secrets and state root are on the daemon's own. A cluster's are. */
@@ -54,11 +57,13 @@ export function createHosts(
           transfersTo(context, stores, remote),
         ),
       },
+      tryProjects: { value: () => tryProjectsOn(context, name, remote) },
       logs: { value: remoteLogs(remote, machine.ids, whoseLog(context.store)) },
     });
   return {
     local,
     clusters,
+    agentOf: (name) => agents.at(name),
     hasFilesHere: (name) => context.machines.entry(name) === null,
     async withLists(plan, release) {
       if (release.longLists === undefined) return ok(release);

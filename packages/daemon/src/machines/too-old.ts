@@ -13,6 +13,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'upkeep.checkMysql': ['mysql', 'image-source', 'links', 'container-root', 'process-probe'],
   'secrets.give': ['stored-secret'],
   'exec.start': ['exec'],
+  'projects.outline': ['compose'],
   'keys.create': ['keys'],
   'contracts.check': ['contracts'],
   'transfers.upload': ['push', 'prebuilt', 'builders', 'export'],

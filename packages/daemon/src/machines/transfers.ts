@@ -10,6 +10,7 @@ import {
   orDiskRefusal,
   PUSHED_ORIGIN,
   packExport,
+  projectOf,
   type ReleaseProgress,
   type SealedRelease,
   uploadedFile,
@@ -44,7 +45,9 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     const build = builders.length === 0 ? null : (facts.authorization?.build ?? null);
     const taken = build === null ? null : await builds.directoryOf(build);
     const [isPushed, files] = [facts.origin === PUSHED_ORIGIN, uploadsOf(plan)];
-    if (!isPushed && files.length === 0 && taken === null) return ok(null);
+    // A project's build takes unchanged images from the last release, so the agent must learn which that is.
+    const isProject = projectOf(plan.launch) !== null;
+    if (!isProject && !isPushed && files.length === 0 && taken === null) return ok(null);
     if (transfers === undefined) return tooOld(plan, 'uploads');
 
     const last = await builtLast(context.store, target);
@@ -58,7 +61,11 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     };
     if (isPushed && commits[0] !== facts.commit) {
       const wanted = { target, commit: facts.commit, known: commits };
-      const sent = await source.packPushed(wanted, (pack) => send(facts.commit, { kind: 'commit' }, pack), signal);
+      const sent = await source.packPushed(
+        wanted,
+        (pack, tags) => send(facts.commit, { kind: 'commit', ...(isProject && { tags }) }, pack),
+        signal,
+      );
       if (!sent.ok) return sent;
     }
     // If neither machine has a file, the agent takes it from the last release, or refuses.

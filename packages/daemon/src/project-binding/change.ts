@@ -1,14 +1,13 @@
-import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
-import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, type ListenAddress, PROJECT_STORE, rewriteBinding } from '@idunn/release';
+import { type BindingDocument, type ListenAddress, rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { withHostVariables } from '../domains/host-variables.ts';
 import type { Drivers } from '../drivers.ts';
-import { makeStateDirectories, recordGrant } from '../new-service/add.ts';
+import { recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
+import { type ProjectMachine, projectMachine } from './machine.ts';
 import { projectStage } from './stage.ts';
 import { changedText } from './text.ts';
 
@@ -20,6 +19,7 @@ export const settingsOf = ({ binding, document }: BindingDocument): ProjectSetti
   schema: 'idunn.project-settings/v1',
   target: binding.target,
   file: document.file,
+  machine: binding.node,
   website: binding.compose?.website ?? null,
   listen: binding.route?.listen ?? null,
   domains: [...(binding.route?.names ?? [])],
@@ -27,7 +27,7 @@ export const settingsOf = ({ binding, document }: BindingDocument): ProjectSetti
 
 /** Edits the binding of a project, and deploys nothing. Each new grant enters the history first (I6). */
 export async function changeProject(
-  { context }: ProjectDeps,
+  { context, drivers }: ProjectDeps,
   target: string,
   request: ChangeProjectRequest,
   by: Requester,
@@ -41,14 +41,15 @@ export async function changeProject(
     const remedy = `Leave out the options that are for a project, and edit ${document.file} instead.`;
     return refused(refusal('request-invalid', `${target} is not a Compose project.`, { remedy }));
   }
-  const text = changedText(bound, request, request.route && (await addressFor(bound, request.route)));
+  const machine = projectMachine({ context, drivers }, target, binding.node);
+  const text = changedText(bound, request, request.route && (await addressFor(machine, bound, request.route)));
   const edited = parseEdited({ context }, bound, text);
   if (!edited.ok) return edited;
   const record = (kind: string, body = {}) => recordGrant(context, by, { kind, subject: target, body });
   if (request.completes === true && projectStage(bound) === 'draft') {
     await record('project.added');
-    const root = binding.state?.root;
-    await makeStateDirectories(root === undefined ? [] : [root, join(root, PROJECT_STORE.path)]);
+    const created = binding.state && (await machine.createRoot(binding.state.root));
+    if (created?.ok === false) return created;
   }
   for (const grant of new Set(request.grants)) {
     if (!binding.compose.grants.includes(grant)) await record('project.granted', { grant });
@@ -61,16 +62,16 @@ export async function changeProject(
 }
 
 async function addressFor(
-  { binding, document }: BindingDocument,
+  machine: ProjectMachine,
+  { binding }: BindingDocument,
   { host, port, mayMove = false, avoid = [] }: NonNullable<ChangeProjectRequest['route']>,
 ): Promise<ListenAddress> {
   const now = binding.route?.listen;
   const wanted = { host: host ?? now?.host ?? '127.0.0.1', port: port ?? now?.port };
   if (wanted.port !== undefined && (!mayMove || wanted.port === now?.port)) return { ...wanted, port: wanted.port };
-  const bindings = dirname(document.file);
-  if (wanted.port !== undefined && (await freePort(bindings, wanted.port)) === wanted.port)
+  if (wanted.port !== undefined && (await machine.freePort(wanted.port)) === wanted.port)
     return { ...wanted, port: wanted.port };
-  let free = await freePort(bindings);
-  while (avoid.includes(free)) free = await freePort(bindings, free + 1);
+  let free = await machine.freePort();
+  while (avoid.includes(free)) free = await machine.freePort(free + 1);
   return { ...wanted, port: free };
 }

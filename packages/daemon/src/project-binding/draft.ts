@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { DraftProjectRequest, ProjectSettings } from '@idunn/client';
-import { dataDirectoryOf, stateRootOf } from '@idunn/init';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, parseBinding } from '@idunn/release';
 import type { ApiReply } from '../api/serve.ts';
 import { deleteBinding, writeBinding } from '../new-service/add.ts';
 import { readRecord } from '../records.ts';
 import { type ProjectDeps, settingsOf } from './change.ts';
+import { projectMachine } from './machine.ts';
 import { DRAFT_LINE } from './stage.ts';
 import { draftText } from './text.ts';
 
@@ -26,18 +26,16 @@ export async function draftProject(
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<ProjectSettings>> {
-  const { fleet, machine } = deps.context;
+  const { fleet } = deps.context;
   const file = fileOf(deps, target);
-  const root = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
-  const text = draftText(target, request, root);
-  // This also proves that the name is a service's, before it is used in a path.
+  // This proves that the name is a service's, before it is used in a path.
+  const checked = parseBinding(draftText(target, request, '/unknown'), file);
+  if (!checked.ok) return checked;
+  const root = await projectMachine(deps, target, checked.value.binding.node).proposeRoot();
+  if (!root.ok) return root;
+  const text = draftText(target, request, root.value);
   const parsed = parseBinding(text, file);
   if (!parsed.ok) return parsed;
-  const engine = await deps.drivers.hosts.local.tryProjects?.();
-  if (engine !== undefined && engine.kind !== 'usable') {
-    const reason = `${target} cannot run here as a Compose project: ${engine.because}`;
-    return refused(refusal('driver-unavailable', reason, { remedy: engine.remedy }));
-  }
   if ((await textOf(file))?.startsWith(DRAFT_LINE)) await discardProject(deps, target, by, signal);
   try {
     if ((await writeBinding(file, text)) === 'exists') {
@@ -75,6 +73,7 @@ export async function discardProject(
     }
     await drivers.source.forgetPushed(target, signal);
     drivers.subjects?.forget(target);
+    if (parsed.ok) await projectMachine(deps, target, parsed.value.binding.node).forgetDraft();
   }
   await deleteBinding(file, undefined);
   await context.fleet.read();

@@ -12,6 +12,7 @@ export function draftText(target: string, request: DraftProjectRequest, stateRoo
     '# Written by idunn up. All fields: docs/reference/binding.md.',
     'schema = "idunn.binding/v1"',
     `target = ${quoted(target)}`,
+    ...(request.machine === undefined ? [] : [`node = ${quoted(request.machine)}`]),
     '',
     '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and poll.',
     '[source]',

@@ -3,6 +3,7 @@ import { absent } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer } from '../fleet/apps.ts';
+import { fleetContainers } from '../machines/containers.ts';
 import { projectReader, troubleOf } from '../project-views.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import type { SleepParts } from '../sleep/api.ts';
@@ -15,13 +16,15 @@ export const withRemediesOf = (sampler: () => Sampler, watch: WatchPort): WatchP
 });
 
 export function composeSampler(
-  { machine, store, fleet, log }: DaemonContext,
+  context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
   { isAsleep }: Pick<SleepParts, 'isAsleep'>,
   isWatchActing: (target: string) => boolean,
 ): Sampler {
-  const { containers, redisWrites } = drivers.hosts.local;
+  const { machine, store, fleet, log } = context;
+  const { redisWrites } = drivers.hosts.local;
+  const containers = fleetContainers(context, drivers.hosts, engine);
   const readProject = projectReader(store, containers);
   const sampler = new Sampler({
     ...machine,

@@ -18,6 +18,7 @@ import {
 } from '@idunn/release';
 import type { ApiParts, VariableParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
+import { asRefused } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { variablesOfRelease } from './from-release.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
@@ -70,7 +71,7 @@ export function variableParts(
 
   /** Compose gives a container only the variables that its file names, which surprises those who set one. */
   async function unusedNotes(target: string, ref: string, changes: VariableChanges['changes']): Promise<string[]> {
-    const survey = await projects?.surveyProject({ target, ref }, AbortSignal.timeout(SURVEY_MS));
+    const survey = await projects?.surveyProject({ target, ref }, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
     return changes
       .filter(({ name }) => survey?.ok === true && survey.value.unusedVariables?.includes(name))
       .map(({ name }) => `No container uses ${name}. Name it under environment: in the compose file, and commit.`);

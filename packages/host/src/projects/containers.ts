@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { WorkloadPort } from '@idunn/authority';
 import type * as ComposeDriver from '@idunn/drivers/compose';
@@ -28,11 +28,13 @@ export interface WatchedProjects {
   workload<Port extends Logged>(port: Port): Port;
   exec(port: ExecPort): ExecPort;
   clearExec(run: string): Promise<void>;
+  clearExecs(): Promise<void>;
   close(): void;
 }
 
 export function watchProjects(projects: Projects, { directories }: Pick<HostOptions, 'directories'>): WatchedProjects {
   let loaded: LoadedProjects | undefined;
+  const execs = join(directories.runtime, 'project-execs');
   const using = async <T>(
     act: (driver: LoadedProjects['driver'], context: LoadedProjects['context']) => Promise<T>,
   ) => {
@@ -76,8 +78,13 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
           : using((driver, context) => driver.startProjectExec(context, orders)),
     }),
     async clearExec(run) {
-      if (!existsSync(join(directories.runtime, 'project-execs', run))) return;
+      if (!existsSync(join(execs, run))) return;
       await using((driver, context) => driver.clearProjectExec(context, run));
+    },
+    async clearExecs() {
+      for (const run of existsSync(execs) ? readdirSync(execs) : []) {
+        await using((driver, context) => driver.clearProjectExec(context, run));
+      }
     },
     close: () => loaded?.driver.watcherOf(loaded.context).close(),
   };

@@ -39,7 +39,8 @@ async function loadProjects(options: HostOptions, inBackground: InBackground): P
   const socket = (): string => settings().containers?.socket ?? '/run/docker.sock';
   const configFile = dockerConfigOf({ environment, home: secrets.home ?? '/' });
   const context: ComposeDriver.ComposeContext = {
-    fleet,
+    // An agent's name is FLEET.MACHINE, and Compose allows no dot in a project's name.
+    fleet: fleet.replace('.', '__'),
     directories,
     engine: new containers.ContainerEngine(socket),
     compose: new driver.Compose({ socket, configFile, path: environment['PATH'] ?? '/usr/bin:/bin' }),

@@ -8,9 +8,18 @@ import type {
   SitePort,
   WorkloadPort,
 } from '@idunn/authority';
-import type { CertificatePort, ExecPort, HostBackups, HostKeys, RouteSettingsPort, TrafficPort } from '@idunn/host';
+import type {
+  CertificatePort,
+  ExecPort,
+  Host,
+  HostBackups,
+  HostKeys,
+  RouteSettingsPort,
+  TrafficPort,
+} from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { AnyPlan, ContractPort, HostPort, ReleasePort } from '@idunn/release';
+import type { AgentProjects } from './project-calls.ts';
 import type { SecretsPort } from './secret-calls.ts';
 import type { TransferPort } from './transfer-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
@@ -48,4 +57,6 @@ export interface AgentPorts {
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
   readonly transfers?: TransferPort;
+  readonly projects?: AgentProjects;
+  readonly containers?: NonNullable<Host['containers']>;
 }

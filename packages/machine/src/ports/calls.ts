@@ -7,6 +7,7 @@ import { contracts } from './contract-calls.ts';
 import { type CarriedExec, execRows } from './exec-calls.ts';
 import { keys } from './key-calls.ts';
 import { lease } from './lease-calls.ts';
+import { containers, projects } from './project-calls.ts';
 import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
@@ -69,6 +70,8 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   upkeep,
   exec: execRows,
   transfers: transferRows,
+  projects,
+  containers,
   agent,
 };
 
@@ -112,6 +115,8 @@ export const OPTIONAL_PORTS = [
   'secrets',
   'contracts',
   'keys',
+  'projects',
+  'containers',
 ] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */

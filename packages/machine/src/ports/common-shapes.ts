@@ -40,6 +40,7 @@ export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true,
   'the artifact and the carried file of a site are single names',
 );
 export const anyPlan = z.union([plan, staticPlan]);
+export const sourceFacts = typed<Plan['source']>(shownPlan.shape.source);
 export const launch = typed<LaunchContract>(shownPlan.shape.launch);
 export const state = typed<StateContract>(shownPlan.shape.state.unwrap());
 export const health = typed<HealthContract>(shownPlan.shape.health);

@@ -35,6 +35,7 @@ export const execRows: CallRows<CarriedExec> = {
         ...program,
         run: name,
         command: list(text),
+        container: text.exactOptional(),
         psql: z.literal(true).exactOptional(),
         withLease: z.boolean(),
         terminal: object({ ...size, type: text }).nullable(),

@@ -5,6 +5,7 @@ import {
   type LaunchContract,
   type Plan,
   type RouteContract,
+  type SecretGrant,
   type StateContract,
 } from '@idunn/release';
 import type { z } from 'zod';
@@ -20,6 +21,12 @@ export interface CallSubject {
   readonly health?: HealthContract;
   readonly state?: StateContract | null;
   readonly route?: RouteContract;
+  /** The secrets that a call without a launch reads. */
+  readonly secrets?: readonly SecretGrant[];
+  /** The call also works without these, so neither a failure to send them nor a missing grant refuses it. */
+  readonly optionalSecrets?: readonly SecretGrant[];
+  /** The project of plain Compose whose files a call without a plan reads. */
+  readonly takeOver?: string | undefined;
   /** Other files and directories that the call uses. */
   readonly paths?: readonly string[];
   /** Backup files and directories that the call reads or writes. */

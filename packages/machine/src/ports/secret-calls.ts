@@ -33,10 +33,12 @@ export const secrets: CallRows<SecretsPort> = {
 const BATCH_BYTES = 400_000;
 
 /** The stored secrets that a call needs: those of its programs, and the URL of its database server. */
-export function storedSecretsOf({ plan, launch, state = null, incumbent }: CallSubject): readonly StoredSecretName[] {
+export function storedSecretsOf(subject: CallSubject): readonly StoredSecretName[] {
+  const { plan, launch, state = null, incumbent, secrets: further = [] } = subject;
   const asked = withCommandSecrets([
     ...plannedSecrets(plan ?? { ...(launch && { launch }), state, runners: {} }),
     ...(incumbent?.launch.secrets ?? []),
+    ...further,
   ]);
   return asked.flatMap((one) =>
     'storedFor' in one ? { storedFor: one.storedFor, name: one.storedAs ?? one.name } : [],

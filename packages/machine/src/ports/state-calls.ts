@@ -42,7 +42,16 @@ const stateful = plan.refine(({ state }) => state !== null, 'the plan has no sta
 
 const flag = z.literal(true).exactOptional();
 const incumbent = object({ plan, release: digest }).exactOptional();
-const change = { plan: stateful, release: digest, from: text, migrations: list(count), backupRoot, incumbent };
+const change = {
+  plan: stateful,
+  release: digest,
+  from: text,
+  migrations: list(count),
+  backupRoot,
+  incumbent,
+  newState: flag,
+  isIncumbentBehind: flag,
+};
 const version = { revision: text.exactOptional(), migratedBy: list(text).exactOptional(), afterFailure: flag };
 const grant = z.tuple([
   object({
@@ -54,6 +63,7 @@ const grant = z.tuple([
     withoutBackup: flag,
     upgrades: list(text).exactOptional(),
     keepsSchema: z.boolean(),
+    servedRelease: digest.exactOptional(),
     ...version,
   }),
 ]);
@@ -77,6 +87,10 @@ const ofChange = (asked: StateChange): CallSubject => ({
   launch: asked.plan.launch,
   backups: [asked.backupRoot],
 });
+const ofBothBuilds = (request: StateChange): CallSubject => ({
+  ...ofChange(request),
+  ...(request.incumbent && { incumbent: request.incumbent.plan }),
+});
 
 export const migration: CallRows<MigrationPort> = {
   rehearse: {
@@ -91,7 +105,7 @@ export const migration: CallRows<MigrationPort> = {
         database: databaseFindingsSchema.exactOptional(),
       }),
     ),
-    about: (asked) => ({ ...ofChange(asked), ...(asked.incumbent && { incumbent: asked.incumbent.plan }) }),
+    about: ofBothBuilds,
     long: 'shared',
   },
   replay: {
@@ -109,7 +123,12 @@ export const migration: CallRows<MigrationPort> = {
     about: ofChange,
     long: 'own',
   },
-  run: { args: grant, answer: outcome(end), about: ofChange, long: 'own' },
+  run: {
+    args: grant,
+    answer: outcome(end),
+    about: (request) => (request.upgrades === undefined ? ofChange(request) : ofBothBuilds(request)),
+    long: 'own',
+  },
   revoke: { args: grant, answer: evidence(end), about: ofState },
   isUnchanged: { args: grant, answer: z.boolean(), about: ofState, long: 'own', optional: true },
   whyUnshared: {
@@ -125,7 +144,13 @@ export const migration: CallRows<MigrationPort> = {
       object({ plan: stateful, release: digest, step: z.enum(['free-ports', 'copy', 'check', 'return']) }),
     ]),
     answer: outcome(object({ warnings: list(text), mayHaveServed: z.boolean().exactOptional() })),
-    about: (asked) => ({ ...ofState(asked), plan: asked.plan, launch: asked.plan.launch }),
+    // The old project must come back even if the machine's owner has withdrawn a grant meanwhile.
+    about: (asked) => ({
+      ...ofState(asked),
+      ...(asked.step === 'check' || asked.step === 'return'
+        ? { onlyEnds: true }
+        : { plan: asked.plan, launch: asked.plan.launch }),
+    }),
     long: 'shared',
     optional: true,
   },
@@ -188,6 +213,7 @@ const taking = {
   about,
   isLive: z.boolean().exactOptional(),
   to: text.exactOptional(),
+  release: digest.exactOptional(),
   snapshotFrom: z.strictObject({ host: name, port: z.int().min(1).max(65_535) }).exactOptional(),
   snapshots: z.array(text).max(64).readonly().exactOptional(),
 };
@@ -202,7 +228,13 @@ export const backups: CallRows<CarriedBackups> = {
   take: {
     args: z.tuple([object({ ...location, ...taking })]),
     answer: outcome(backupFile),
-    about: (asked) => ({ target: asked.target, state: asked.state, backups: [asked.to ?? asked.backupRoot] }),
+    about: (asked) => ({
+      target: asked.target,
+      state: asked.state,
+      backups: [asked.to ?? asked.backupRoot],
+      // Compose reads a project for the files with which its backup runs without Idunn.
+      ...(asked.state.project && { optionalSecrets: asked.launch.secrets }),
+    }),
     long: 'own',
   },
   check: {

@@ -25,13 +25,14 @@ export function stubOf<Port extends keyof CarriedPorts>(
     const listener = given.find((one) => typeof one === 'function') as ReleaseProgress | undefined;
     const sent = given.filter((one) => one !== undefined && one !== signal && one !== listener);
     const subject = seal === undefined ? {} : row.about(...sent);
-    const stored = storedSecretsOf(subject);
+    const needed = storedSecretsOf(subject);
+    const stored = [...needed, ...storedSecretsOf({ secrets: subject.optionalSecrets ?? [] })];
     if (seal !== undefined && stored[0] !== undefined) {
       const secrets = caller.greeting()?.reads.includes('secrets.give')
         ? stubOf(caller, machine, 'secrets')
         : undefined;
       const why = await sendSecrets(secrets, seal, subject.target ?? stored[0].storedFor, stored);
-      if (why !== null) return answerFor(row, why);
+      if (why !== null && needed.length > 0) return answerFor(row, why);
     }
     const progress = (notes: Json): void => {
       for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);

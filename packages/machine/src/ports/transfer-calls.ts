@@ -4,7 +4,7 @@ import { digestSchema as digest } from '@idunn/authority';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
-import { done, list, name, object, outcome, anyPlan as plan, text } from './common-shapes.ts';
+import { done, list, name, object, outcome, anyPlan as plan, sourceFacts, text } from './common-shapes.ts';
 import { aboutPlan, type CallRows, ofTarget } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 
@@ -12,7 +12,7 @@ type Bytes = AsyncIterable<Uint8Array>;
 
 /** What the bytes of an upload are: a Git pack, a prebuilt file, or the archive of another fleet's build. */
 const upload = z.union([
-  object({ kind: z.literal('commit') }),
+  object({ kind: z.literal('commit'), tags: list(text).exactOptional() }),
   object({ kind: z.literal('artifact') }),
   object({ kind: z.literal('build'), statement: text, provenance: text, builders: list(text) }),
 ]);
@@ -22,29 +22,40 @@ export type UploadKind = z.infer<typeof upload>;
 const held = object({ commits: list(text), artifacts: list(digest), hasBuild: z.boolean() });
 export type Held = z.infer<typeof held>;
 
+/** What an upload is for. A Compose project's commit comes before its plan, because the agent's Compose reads it. */
+export type UploadSubject = AnyPlan | (Pick<AnyPlan, 'target' | 'source'> & { readonly prebuilt?: never });
+const subject = z.union([plan, z.strictObject({ target: name, source: sourceFacts })]);
+
 /** Moves the inputs of a build to an agent's machine, and releases from it. */
 export interface TransferPort {
   /** Call it before each build. The build may reuse the files of `served`, the target's last release. */
-  prepare(plan: AnyPlan, served: { readonly plan: AnyPlan; readonly release: Digest } | null): Promise<Outcome<Held>>;
+  prepare(
+    plan: UploadSubject,
+    served: { readonly plan: AnyPlan; readonly release: Digest } | null,
+  ): Promise<Outcome<Held>>;
   /** Keeps all of the bytes or none, so it is safe to repeat. */
-  upload(plan: AnyPlan, what: UploadKind, bytes: Bytes, signal: AbortSignal): Promise<Outcome<'kept'>>;
+  upload(plan: UploadSubject, what: UploadKind, bytes: Bytes, signal: AbortSignal): Promise<Outcome<'kept'>>;
   /** The archive of a release's files. */
   download(target: string, release: Digest): Promise<Outcome<Bytes>>;
 }
 
 /** `upload` and `download` answer the id of a stream. That of an upload takes the bytes, then gives the outcome. */
 export interface CarriedTransfers extends Pick<TransferPort, 'prepare'> {
-  upload(plan: AnyPlan, what: UploadKind): Promise<Outcome<string>>;
+  upload(plan: UploadSubject, what: UploadKind): Promise<Outcome<string>>;
   download(target: string, release: Digest): Promise<Outcome<string>>;
 }
 
 export const transferRows: CallRows<CarriedTransfers> = {
   prepare: {
-    args: z.tuple([plan, object({ plan, release: digest }).nullable()]),
+    args: z.tuple([subject, object({ plan, release: digest }).nullable()]),
     answer: outcome(held),
     about: ({ target }) => ({ target }),
   },
-  upload: { args: z.tuple([plan, upload]), answer: outcome(text), about: aboutPlan },
+  upload: {
+    args: z.tuple([subject, upload]),
+    answer: outcome(text),
+    about: (one) => ('schema' in one ? aboutPlan(one) : ofTarget(one.target)),
+  },
   download: { args: z.tuple([name, digest]), answer: outcome(text), about: ofTarget },
 };
 

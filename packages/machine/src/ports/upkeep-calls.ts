@@ -68,6 +68,7 @@ export const upkeep: CallRows<UpkeepPort> = {
       checks: list(object({ check: text, verdict: z.enum(['ok', 'differs', 'unknown']), detail: text })),
       entryPlace: object({ device: text, inode: text }).nullable(),
       socket: text.exactOptional(),
+      backend: object({ host: text, port: count }).exactOptional(),
       companions: list(object({ name, pid: count.nullable(), observed })),
     }),
     about,

@@ -5,6 +5,7 @@ import {
   type JobPort,
   type JobProcess,
   type LaunchRequest,
+  type NextLaunch,
   type WorkloadHandle,
   type WorkloadPort,
   warningsSchema,
@@ -16,10 +17,7 @@ import { count, done, evidence, handle, list, name, nothing, object, outcome, te
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';
 
 export interface CarriedWorkload
-  extends Omit<
-    WorkloadPort,
-    'capabilities' | 'subscribe' | 'watch' | 'confirm' | 'scale' | 'pods' | 'podOwners' | 'stopKept' | 'startWarnings'
-  > {
+  extends Omit<WorkloadPort, 'capabilities' | 'subscribe' | 'watch' | 'confirm' | 'scale' | 'pods' | 'podOwners'> {
   watch(handle: WorkloadHandle): Promise<void>;
 }
 export type CarriedChannel = Omit<ChannelPort, 'presence' | 'listened' | 'subscribe'>;
@@ -47,6 +45,16 @@ const companion = z.union([
   object({ ...run, state: z.literal('ended'), how: text, asked: z.literal(true).exactOptional() }),
 ]);
 const job = object({ activation: name, job: name });
+const flag = z.literal(true).exactOptional();
+const stopped = z.union([
+  object({ kind: z.literal('gone'), proof: z.enum(['tree-empty', 'single-process']), forced: z.boolean() }),
+  object({ kind: z.literal('parent-gone') }),
+  is.notKnown,
+]);
+const next = object({ target: name, release: digest, launch, state: is.state.nullable() }).optional();
+/** A stop reads the next launch's model, but is never refused for it. */
+const ofNext = (following: NextLaunch | undefined): CallSubject =>
+  following === undefined ? {} : { optionalSecrets: following.launch.secrets };
 
 export const workload: CallRows<CarriedWorkload> = {
   mint: {
@@ -71,7 +79,7 @@ export const workload: CallRows<CarriedWorkload> = {
     turn: 'holds',
   },
   start: {
-    args: z.tuple([object({ ...is.program, requestId: text, start })]),
+    args: z.tuple([object({ ...is.program, requestId: text, start, runsOneOffs: flag, isBehindData: flag })]),
     answer: outcome(handle),
     about: ofProgram,
     fits: (started, [{ target, activation }]) => !started.ok || names(started.value, target, activation.activation),
@@ -79,15 +87,19 @@ export const workload: CallRows<CarriedWorkload> = {
   },
   // A stop names one exact process, so later calls need not wait for its grace period.
   stop: {
-    args: z.tuple([handle, ms]),
-    answer: z.union([
-      object({ kind: z.literal('gone'), proof: z.enum(['tree-empty', 'single-process']), forced: z.boolean() }),
-      object({ kind: z.literal('parent-gone') }),
-      is.notKnown,
-    ]),
-    about: ofHandle,
+    args: z.tuple([handle, ms, next]),
+    answer: stopped,
+    about: (one, _graceMs, following) => ({ ...ofHandle(one), ...ofNext(following) }),
     turn: 'waits',
   },
+  stopKept: {
+    args: z.tuple([name, ms, next]),
+    answer: stopped,
+    about: (target, _graceMs, following) => ({ target, ...ofNext(following) }),
+    turn: 'waits',
+    optional: true,
+  },
+  startWarnings: { args: z.tuple([name]), answer: list(text), about: ofActivation, optional: true },
   retire: { args: z.tuple([name, name]), answer: nothing, about: ofBoth, turn: 'holds' },
   rehearse: {
     args: z.tuple([

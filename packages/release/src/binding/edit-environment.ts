@@ -41,6 +41,14 @@ export function withSetting(text: string, section: string, name: string, value: 
   return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
 }
 
+/** Sets a key that belongs to no table. The text must have such a key already, as `schema`. */
+export function withTopLevel(text: string, name: string, value: string): string {
+  const pairs = partsOf(text).pairs.filter(({ node }) => node.parent.type === 'TOMLTopLevelTable');
+  const own = pairs.find(({ path }) => path.join('.') === name);
+  if (own !== undefined) return splice(text, own.node.value.range, value);
+  return afterLine(text, pairs.at(-1)?.node.range[1] ?? 0, `${name} = ${value}`);
+}
+
 /** Returns the text of a binding with one more text under `[workload]`, or with a new value. It must name a driver. */
 export function withWorkloadText(text: string, key: string, value: string): string {
   const { pairs } = partsOf(text);

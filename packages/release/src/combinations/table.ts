@@ -64,7 +64,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'open-files': IN_COMPOSE_FILE,
   },
   agent: {
-    compose: `${OWN_MACHINE} ${OWN_RECIPE}`,
     server: OWN_SERVER,
     tools: OWN_LANGUAGE,
     // What belongs to the daemon's own machine

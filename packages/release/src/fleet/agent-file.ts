@@ -31,6 +31,7 @@ const label = program.refine(
 export const AGENT_POWERS = [
   'systemd',
   'containers',
+  'compose',
   'nomad',
   'compile',
   'contracts',
@@ -60,6 +61,7 @@ export const agentShape = {
   places: list(ownPath),
   replaces: list(z.string().regex(/^[^\p{Cc}*?[-][^\p{Cc}*?[]{0,254}$/u, 'the name of one unit or scheduled task')),
   programs: z.record(label, ownPath).default({}),
+  grants: z.record(target, z.array(z.string().min(1).max(1_024)).max(LIST_LIMIT)).default({}),
   hub: z
     .strictObject({ url: z.url({ protocol: /^wss?$/, error: 'ws://… or wss://…' }).optional(), ca_file: caFile })
     .default({}),

@@ -24,6 +24,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     systemd: places.includes('systemd'),
     nomad: places.includes('nomad'),
     container: places.includes('container'),
+    compose: places.includes('compose'),
     'container-steps': buildsInContainers(runners),
     'image-source': launch?.program.kind === 'image' && launch.program.login !== undefined,
     'container-root': launch?.manager?.driver === 'container' && launch.manager.root !== undefined,

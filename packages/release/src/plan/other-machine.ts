@@ -29,6 +29,7 @@ export const IN_BINDING: readonly Use[] = [
   ),
   ['container-steps', { at: ['runner', '*', 'kind'], when: is('container'), feature: 'build steps in containers' }],
   ['dockerfile', { at: ['runner', '*', 'kind'], when: is('dockerfile'), feature: 'builds of a Dockerfile' }],
+  ['compose', { at: ['compose'], feature: 'Compose projects' }],
   ['replicas', { at: ['replicas'], when: isNot(1), feature: 'replicas' }],
   ['region', { at: ['region'], feature: 'services of a region' }],
   ['tenant', { at: ['tenant'], feature: 'services of a tenant' }],

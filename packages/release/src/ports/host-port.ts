@@ -3,6 +3,7 @@ import type { Feature } from '../combinations/features.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
+import type { CommitReader } from './project-port.ts';
 
 /** Inspects the machine for planning. It changes nothing. */
 export interface HostPort {
@@ -16,6 +17,8 @@ export interface OtherMachine {
   canGate(): boolean;
   /** Refuses the features that only a newer agent has. It does not call the agent. */
   whyTooOld?(features: readonly Feature[]): Refusal | null;
+  /** Refused if this agent cannot read Compose projects. It does not call the agent. */
+  projects?(): Outcome<CommitReader>;
   installed(release: Digest): Promise<Outcome<SealedRelease>>;
   /** Whether the agent understands the whole plan, and the machine's owner grants all of it. */
   accepts(plan: AnyPlan): Promise<Outcome<'accepted'>>;

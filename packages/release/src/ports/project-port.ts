@@ -1,6 +1,7 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
 import type { ListenAddress, ProjectContract, ProjectFiles, SecretGrant, StateContract } from '../model/plan.ts';
+import type { SourceFacts } from '../model/source-facts.ts';
 import type { StageId } from './source-port.ts';
 
 export type { ContainerStatus, ProjectGrant, ProjectStatus, ProjectSurvey } from '@idunn/schemas';
@@ -65,4 +66,11 @@ export interface ProjectPort {
     served: { readonly root: string; readonly release: Digest; readonly outline: ProjectOutline },
     next: ProjectOutline,
   ): Promise<readonly string[]>;
+}
+
+/** Stages a commit on the machine that will run the project, and lets that machine's Compose read it. */
+export interface CommitReader {
+  outline(order: ProjectOrder, facts: SourceFacts, signal: AbortSignal): ReturnType<ProjectPort['outline']>;
+  survey(order: ProjectOrder, facts: SourceFacts, signal: AbortSignal): ReturnType<ProjectPort['survey']>;
+  abandoned(target: string, ...request: Parameters<ProjectPort['abandoned']>): Promise<Outcome<readonly string[]>>;
 }

@@ -7,6 +7,7 @@ import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { TrialChoices } from '../plan/for-trial.ts';
+import type { CommitReader } from './project-port.ts';
 
 /** Progress of long work. `step` and `text` are only for display. */
 export type ReleaseProgress = (note: {
@@ -94,6 +95,8 @@ export interface ReleaseService extends Required<ReleasePort> {
   head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
   /** What Compose reads in a commit, and what the binding still lacks for it. */
   surveyProject(order: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<ProjectSurvey>>;
+  /** An agent offers this to the daemon, which plans. */
+  readonly commitReader: CommitReader;
   /** Makes room on a disk: deletes stages and cached results, except those of a build that is under way. */
   freeCaches(): Promise<void>;
 }

@@ -3,7 +3,7 @@ import { slotsOfVariable } from '../binding/environment.ts';
 import type { Binding, BindingShape } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import type { Feature } from '../combinations/features.ts';
-import { placesOfBinding, placesOfNode } from '../combinations/places.ts';
+import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import { unsupportedFaults } from '../configuration/features.ts';
@@ -56,12 +56,12 @@ const isWritten = ({ value }: Document, path: Path): boolean =>
   path.reduce<unknown>((inner, key) => Object(inner)[key], value) !== undefined;
 
 export function checkCompose(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
-  const { compose, environment = {}, replicas = 1, node } = binding;
+  const { compose, environment = {}, replicas = 1 } = binding;
   if (compose === undefined) return [];
   const fault = (path: Path, message: string, code: ConfigFault['code'] = 'invalid-value'): ConfigFault =>
     faultAt(document, path, code, `${path.join('.')}: ${message}`);
-  const places = [...placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas }), ...placesOfNode(node)];
-  const misplaced = 'a Compose project runs once, on the daemon’s machine, behind the built-in router';
+  const places = placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas });
+  const misplaced = 'a Compose project runs once, on one machine, behind the built-in router';
   const faults = [
     ...cellFaults(refusedCell('compose', places), document, ['compose'], 'feature-not-yet-supported', misplaced),
     ...USES.flatMap(([row, at]) => refusedUse(document, row, at)),

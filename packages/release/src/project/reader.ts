@@ -1,25 +1,25 @@
 import { join } from 'node:path';
-import { digestJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
 import type { Binding } from '../binding/schema.ts';
 import { PROJECT_STORE } from '../model/project.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
-import type { ProjectOrder, ProjectOutline, ProjectPort } from '../ports/project-port.ts';
+import type { HostPort } from '../ports/host-port.ts';
+import type { CommitReader, ProjectOrder, ProjectOutline } from '../ports/project-port.ts';
 import type { BuildChoices, PlanOrder } from '../ports/release-port.ts';
-import type { StageId, TreeListener } from '../ports/source-port.ts';
-import type { Collector } from '../service/collect.ts';
 import type { ReleaseServicePorts } from '../service/ports.ts';
 import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
-import { stageId } from '../source/stage-paths.ts';
 import { projectOrder } from './order.ts';
 import { outlineIn } from './plan.ts';
 import { usedAddresses, whyPortTaken } from './ports.ts';
 
-/** The usual names of what Compose reads. Planning first stages only these, so that a large file costs it nothing. */
-const MAY_BE_READ = /\.ya?ml$|(?:env|compose)[^/]*$/i;
-
-type Read<T> = (port: ProjectPort, order: ProjectOrder, stage: StageId) => Promise<Outcome<T>>;
+/** A binding's project, and the machine that reads it. */
+interface Reading {
+  readonly order: ProjectOrder;
+  readonly reader: CommitReader;
+  readonly host: HostPort;
+}
 
 export const notTried = (target: string): Refusal =>
   refusal('compose-invalid', `${target} is a Compose project, and has no recipe that a trial could correct.`, {
@@ -27,66 +27,55 @@ export const notTried = (target: string): Refusal =>
   });
 
 /** Lets Compose read a commit. Call it in the target's queue. */
-export function createProjectReader(ports: ReleaseServicePorts, collector: Collector) {
-  const { projects, stages, source } = ports;
+export function createProjectReader(ports: ReleaseServicePorts, own: CommitReader) {
+  const { source } = ports;
 
-  /** A build's stage is named after its plan, which does not exist yet. So the tree gets a stage of its own. */
-  async function inTree<T>(
-    binding: Binding,
-    facts: SourceFacts,
-    signal: AbortSignal,
-    read: Read<T>,
-    listener?: TreeListener,
-  ) {
-    const { target, compose } = binding;
+  function readingOf(binding: Binding): Outcome<Reading> {
+    const { target, compose, node } = binding;
     if (compose === undefined) return refused(refusal('compose-invalid', `The binding of ${target} has no [compose].`));
-    if (projects === undefined) return refused(refusal('compose-missing', 'This machine runs no Compose projects.'));
-    const stage = stageId(target, digestJson({ read: facts.tree }));
-    return collector.busy(stage, async (): Promise<Outcome<T>> => {
-      try {
-        await stages.begin(target, stage, new Set(await stages.list()));
-        const staged = await source.stage(target, facts, stage, signal, listener);
-        return staged.ok
-          ? await read(projects, { ...projectOrder(binding, compose), tree: facts.tree }, stage)
-          : staged;
-      } finally {
-        await stages.discard(stage);
-      }
-    });
+    const order = projectOrder(binding, compose);
+    const other = ports.otherMachine?.(node) ?? null;
+    if (other === null) return ok({ order, reader: own, host: ports.host });
+    if (!other.ok) return other;
+    const reader = other.value.projects?.() ?? refused(refusal('compose-missing', `${node} runs no Compose projects.`));
+    return reader.ok ? ok({ order, reader: reader.value, host: other.value.host }) : reader;
   }
 
-  async function keepsData(binding: Binding, outline: ProjectOutline): Promise<Outcome<ProjectOutline>> {
+  async function keepsData(
+    binding: Binding,
+    outline: ProjectOutline,
+    reader: CommitReader,
+  ): Promise<Outcome<ProjectOutline>> {
     const served = await ports.served(binding.target);
     const [before, root] = [served && outlineIn(served.plan), binding.state?.root];
     if (!served || !before || !root || !('state' in served.plan) || served.plan.state?.root !== root)
       return ok(outline);
-    const left = (await projects?.abandoned({ root, release: served.release, outline: before }, outline)) ?? [];
-    return left.length === 0 ? ok(outline) : refused(dropsData(binding.target, root, left));
+    const left = await reader.abandoned(binding.target, { root, release: served.release, outline: before }, outline);
+    if (!left.ok) return left;
+    return left.value.length === 0 ? ok(outline) : refused(dropsData(binding.target, root, left.value));
   }
 
-  async function hasFreePorts({ target, node }: Binding, outline: ProjectOutline): Promise<Outcome<ProjectOutline>> {
+  async function hasFreePorts(
+    { target, node }: Binding,
+    outline: ProjectOutline,
+    host: HostPort,
+  ): Promise<Outcome<ProjectOutline>> {
     const published = outline.contract.ports.filter(({ listen }) => !outline.freedPorts?.includes(listen.port));
     if (published.length === 0) return ok(outline);
     const nothing = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
-    const { barred } = await ports.host.look({ target, ...nothing, listen: published.map(({ listen }) => listen) });
+    const { barred } = await host.look({ target, ...nothing, listen: published.map(({ listen }) => listen) });
     const why = whyPortTaken(target, published, await usedAddresses(ports.fleet(), node, ports.served), barred);
     return why === null ? ok(outline) : refused(why);
   }
 
   return {
     async outline(binding: Binding, facts: SourceFacts, { newState }: BuildChoices, signal: AbortSignal) {
-      const staging = (isNeeded: (path: string) => boolean): Promise<Outcome<ProjectOutline>> => {
-        const [files, links]: [string[], string[]] = [[], []];
-        return inTree(binding, facts, signal, (port, ...asked) => port.outline(...asked, signal, { files, links }), {
-          takes: (path) => !isNeeded(path) && files.push(path) > 0,
-          staged: () => {},
-          omitted: (path) => void links.push(path),
-        });
-      };
-      let read = await staging((path) => MAY_BE_READ.test(path));
-      if (!read.ok && read.refusal.code === 'compose-invalid') read = await staging(() => true);
-      if (read.ok) read = await hasFreePorts(binding, read.value);
-      return read.ok && newState !== true ? keepsData(binding, read.value) : read;
+      const reading = readingOf(binding);
+      if (!reading.ok) return reading;
+      const { order, reader, host } = reading.value;
+      let read = await reader.outline(order, facts, signal);
+      if (read.ok) read = await hasFreePorts(binding, read.value, host);
+      return read.ok && newState !== true ? keepsData(binding, read.value, reader) : read;
     },
 
     async survey({ target, ref }: PlanOrder, signal: AbortSignal): Promise<Outcome<ProjectSurvey>> {
@@ -100,7 +89,8 @@ export function createProjectReader(ports: ReleaseServicePorts, collector: Colle
       const resolved = request.ok ? await source.resolve(request.value, signal) : request;
       if (!resolved.ok) return resolved;
       const facts = withCredentials(binding, resolved.value.facts);
-      const read = await inTree(binding, facts, signal, (port, ...asked) => port.survey(...asked, signal));
+      const reading = readingOf(binding);
+      const read = reading.ok ? await reading.value.reader.survey(reading.value.order, facts, signal) : reading;
       return read.ok ? ok({ schema: 'idunn.project-survey/v1', commit: facts.commit, ...read.value }) : read;
     },
   };

@@ -17,6 +17,7 @@ import { explicitWaits } from '../plan/waits.ts';
 import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
+import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
 import { createProjectReader, notTried } from '../project/reader.ts';
 import { recipeFor } from '../project/recipe.ts';
 import { withCredentials } from '../source/access.ts';
@@ -67,7 +68,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     addHistory: (target, ...rest) => inTurn(target, async () => ports.source.addHistory?.(target, ...rest) ?? ok(null)),
   };
   const sourceOf = (target: string): SourcePort => installedOf(target)?.source ?? source;
-  const projects = createProjectReader({ ...ports, source }, collector);
+  const commits = createCommitReader({ ...ports, source }, collector);
+  const projects = createProjectReader({ ...ports, source }, commits);
 
   async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
     const { target, ref, choices = {}, portsTaken, trial } = order;
@@ -302,6 +304,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     surveyProject: (order, signal) =>
       lanes(order.target, () => orDiskRefusal(`Reading ${order.target}`, () => projects.survey(order, signal))),
+
+    commitReader: queuedReader(commits, lanes),
 
     installed: (release: Digest): Promise<Outcome<SealedRelease>> =>
       orDiskRefusal('Reading the release', () => ports.releases.verify(release)),

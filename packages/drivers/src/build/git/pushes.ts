@@ -51,7 +51,7 @@ export interface PackWanted {
   /** The receiver's `knownCommits`. */
   readonly known: readonly string[];
 }
-export type PackUse = (pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>;
+export type PackUse = (pack: AsyncIterable<Uint8Array>, tags: readonly string[]) => Promise<Outcome<'kept'>>;
 
 /** Passes `use` a pack of what the commit needs beyond the known ones. `null`: the commit was not pushed. */
 export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUse): Promise<Outcome<'kept'> | null> {
@@ -64,7 +64,7 @@ export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUs
   const input = [`${wanted.commit}\n`, ...wanted.known.filter((id) => own.value.includes(id)).map((id) => `^${id}\n`)];
   let used: Outcome<'kept'> = withdrawn(PUSHED_ORIGIN);
   const { stderr } = await git.stream({ directory, words, input, signal }, async (pack) => {
-    used = await use(pack);
+    used = await use(pack, pushed.index.tags ?? []);
   });
   return stderr.includes('bad object') ? null : used;
 }

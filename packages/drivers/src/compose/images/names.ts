@@ -11,7 +11,7 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 const SERVICE_LIMIT = 120;
 
 /** A part of an image's name cannot end with a dash. No fleet or target has `_` in its name. */
-const part = (name: string): string => name.replace(/-+$/, (dashes) => `_${dashes.length}`);
+const part = (name: string): string => name.replace(/-+(?=_|$)/g, (dashes) => `_${dashes.length}`);
 
 export const repositoryOf = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string =>
   `localhost/idunn-compose/${part(fleet)}/${part(target)}`;

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -7,7 +7,7 @@ import { type LaunchContract, type SecretGrant, type StateContract, serverStoreO
 import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
 import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
-import { type ActivationFiles, isSegment } from './activation-directory.ts';
+import { type ActivationFiles, activationFiles, isSegment } from './activation-directory.ts';
 
 /** Begins the names of a login's variables. Most hold a host or a name, so logs hide only its URL and password. */
 export const LOGIN_VARIABLE = 'idunn.login-variable.';
@@ -24,6 +24,18 @@ export const loginSecretNames = (state: StateContract | null): Record<string, st
 export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
   const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));
   return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(kept, name)) })));
+}
+
+/** The secrets of several activations of one target. If they differ in a value, the one written last counts. */
+export async function lastKeptValues(runtime: string, activations: readonly string[]): Promise<Map<string, Buffer>> {
+  const all: (SecretValue & { readonly writtenMs: number })[] = [];
+  for (const activation of activations) {
+    const kept = activationFiles(runtime, activation).keptSecrets;
+    for (const value of await keptValues(kept)) {
+      all.push({ ...value, writtenMs: (await stat(join(kept, value.name))).mtimeMs });
+    }
+  }
+  return new Map(all.toSorted((a, b) => a.writtenMs - b.writtenMs).map(({ name, bytes }) => [name, bytes]));
 }
 
 /** The secret part of an activation's environment. It must never enter a document or a record. */

@@ -1,0 +1,94 @@
+// What an agent adds to the host's Compose projects.
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type DriverTrial, lastKeptValues } from '@idunn/drivers';
+import type { PortableHost } from '@idunn/host';
+import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
+import { libc } from '@idunn/kernel/ownership';
+import type { AgentPorts } from '@idunn/machine';
+import { orDiskRefusal, PROJECT_STORE } from '@idunn/release';
+import type { AgentHome } from './home.ts';
+
+type Unusable = Exclude<DriverTrial, { readonly kind: 'usable' }>;
+
+/** Why this process cannot run projects, whatever engine the machine has. */
+function whyUnfit(machine: string): Unusable | null {
+  if (ownUser().uid !== 0) {
+    const remedy = `On ${machine}, join and install the agent as root.`;
+    return { kind: 'unusable', because: 'its agent does not run as root.', remedy };
+  }
+  if (libc() !== null) return null;
+  const because = `its agent runs on Node ${process.versions.node}, which cannot copy volumes exactly.`;
+  return { kind: 'unusable', because, remedy: `On ${machine}, start the agent with Node 26 or newer.` };
+}
+
+export function projectPorts(
+  { directory, config }: AgentHome,
+  machine: string,
+  { release: { commitReader }, containers, tryProjects }: PortableHost,
+  forget: (target: string) => Promise<unknown>,
+): Required<Pick<AgentPorts, 'projects' | 'containers'>> {
+  /** The host's advice is for a daemon's machine, which has `idunn setup` and fleet.toml. */
+  async function tryEngine(): Promise<DriverTrial> {
+    const unfit = whyUnfit(machine);
+    if (unfit !== null) return unfit;
+    const trial = await tryProjects();
+    const install = `On ${machine}, install and start Docker with its Compose and buildx plugins.`;
+    if (trial.kind === 'usable') return { ...trial, ...(trial.limit && { limit: `buildx is missing. ${install}` }) };
+    return { ...trial, remedy: `${install} Another socket goes under [containers] in ${config.file}.` };
+  }
+
+  const cannotRun = (target: string, { because, remedy }: Unusable): Outcome<never> =>
+    refused(refusal('driver-unavailable', `${target} cannot run on ${machine}: ${because}`, { remedy }));
+
+  return {
+    projects: {
+      ...commitReader,
+      tryEngine,
+      async outline(order, ...rest) {
+        const unfit = whyUnfit(machine);
+        return unfit === null ? commitReader.outline(order, ...rest) : cannotRun(order.target, unfit);
+      },
+      async proposeRoot(target) {
+        const trial = await tryEngine();
+        return trial.kind === 'usable' ? ok(join(directory, 'data', target)) : cannotRun(target, trial);
+      },
+      async forgetDraft(target) {
+        // Records from a backup may not know a project that runs here.
+        if (!containers.has(target)) await forget(target);
+      },
+      createRoot: (_target, root) =>
+        orDiskRefusal(`Creating ${root} on ${machine}`, async () => {
+          await mkdir(dirname(root), { recursive: true, mode: 0o711 });
+          await mkdir(join(root, PROJECT_STORE.path), { recursive: true, mode: 0o700 });
+          return ok('created' as const);
+        }),
+    },
+    containers: {
+      ...containers,
+      // These calls need no power. So they reach the engine only for a project that was granted once.
+      status: async (target, request) =>
+        containers.has(target) ? containers.status(target, request) : { containers: [], unprotected: [] },
+      usage: async (target) => (containers.has(target) ? containers.usage(target) : []),
+      writes: async (target) => (containers.has(target) ? containers.writes(target) : []),
+    },
+  };
+}
+
+/**
+ * The secrets of the projects that run or start, by target. A new agent needs them without a call from the daemon: it
+ * finishes their starts, and redacts their logs.
+ */
+export async function secretsOfProjects(
+  { directories }: AgentHome,
+  { workload, containers }: PortableHost,
+): Promise<ReadonlyMap<string, Map<string, Buffer>>> {
+  const launched = await workload.launched?.();
+  const launches = launched?.kind === 'seen' ? launched.value.filter(({ target }) => containers.has(target)) : [];
+  const secrets = new Map<string, Map<string, Buffer>>();
+  for (const [target, own] of Map.groupBy(launches, (one) => one.target)) {
+    const activations = own.map(({ activation }) => activation);
+    secrets.set(target, await lastKeptValues(directories.runtime, activations));
+  }
+  return secrets;
+}

@@ -1,0 +1,109 @@
+// The calls that only Compose projects have. Their deployments use the same calls as other services.
+import { digestSchema as digest } from '@idunn/authority';
+import type { Host } from '@idunn/host';
+import type { Outcome } from '@idunn/kernel';
+import type { CommitReader, ProjectOrder, ProjectOutline } from '@idunn/release';
+import { projectStatus, projectSurvey } from '@idunn/schemas';
+import { plan as shownPlan } from '@idunn/schemas/plan';
+import { compose, projectFiles, projectState, publishedPort } from '@idunn/schemas/project';
+import { z } from 'zod';
+import {
+  byName,
+  count,
+  done,
+  driverTrial,
+  launch,
+  list,
+  name,
+  nothing,
+  object,
+  outcome,
+  sourceFacts,
+  state,
+  text,
+  typed,
+} from './common-shapes.ts';
+import { type CallRows, type CallSubject, ofTarget } from './row.ts';
+
+export interface AgentProjects extends CommitReader {
+  readonly tryEngine: NonNullable<Host['tryProjects']>;
+  /** Where a new project would keep its data. Refused unless the machine may and can run it. Changes nothing. */
+  proposeRoot(target: string): Promise<Outcome<string>>;
+  /** Only for a new project. Later, a missing root may be a disk that is not mounted (F20). */
+  createRoot(target: string, root: string): Promise<Outcome<'created'>>;
+  /** Deletes the commits and secrets that were sent for a project which the operator then gave up. */
+  forgetDraft(target: string): Promise<void>;
+}
+
+/** Every field has a shape, also an optional one. The agent would refuse a field without one. */
+type ShapeOf<Value> = Record<keyof Value, z.ZodType>;
+
+const order = typed<ProjectOrder>(
+  object({
+    ...projectFiles.shape,
+    target: name,
+    website: compose.shape.website,
+    routeAddresses: list(publishedPort.shape.listen),
+    grants: list(text),
+    environment: byName(text),
+    secrets: shownPlan.shape.launch.shape.secrets,
+    takeOver: text.exactOptional(),
+    generated: list(text),
+  } satisfies ShapeOf<ProjectOrder>),
+);
+
+const outline = typed<ProjectOutline>(
+  object({
+    contract: compose,
+    state: projectState,
+    covers: byName(list(text)),
+    graceMs: z.number(),
+    freedPorts: list(count).exactOptional(),
+    warnings: list(text),
+  } satisfies ShapeOf<ProjectOutline>),
+);
+
+const reading = {
+  args: z.tuple([order, sourceFacts]),
+  about: ({ target, secrets, takeOver }: ProjectOrder): CallSubject => ({ target, secrets, takeOver }),
+  long: 'own',
+} as const;
+
+export const projects: CallRows<AgentProjects> = {
+  tryEngine: { args: z.tuple([]), answer: driverTrial, about: () => ({}) },
+  proposeRoot: { args: z.tuple([name]), answer: outcome(text), about: ofTarget },
+  createRoot: {
+    args: z.tuple([name, text]),
+    answer: done('created'),
+    about: (target, root) => ({ target, paths: [root] }),
+  },
+  forgetDraft: { args: z.tuple([name]), answer: nothing, about: ofTarget },
+  outline: { ...reading, answer: outcome(outline) },
+  survey: { ...reading, answer: outcome(projectSurvey.omit({ schema: true, commit: true })) },
+  abandoned: {
+    args: z.tuple([name, object({ root: text, release: digest, outline }), outline]),
+    answer: outcome(list(text)),
+    about: (target, { root }) => ({ target, paths: [root] }),
+  },
+};
+
+const served = object({ launch, state: state.nullable() });
+
+export const containers: CallRows<NonNullable<Host['containers']>> = {
+  status: {
+    args: z.tuple([name, object({ plan: served.nullable(), isSettled: z.boolean(), admittedMs: z.number() })]),
+    answer: projectStatus,
+    about: (target, { plan }) => ({ target, state: plan?.state ?? null }),
+  },
+  usage: {
+    args: z.tuple([name]),
+    answer: z.array(object({ pid: count, cpuMs: z.number(), memoryBytes: count })),
+    about: ofTarget,
+  },
+  newerImages: { args: z.tuple([name, digest]), answer: outcome(byName(text)), about: ofTarget, long: 'shared' },
+  writes: {
+    args: z.tuple([name]),
+    answer: z.array(object({ service: text, places: list(text), savedIn: text.nullable() })),
+    about: ofTarget,
+  },
+};
