@@ -225,3 +225,17 @@ test('the page deploys and edits a pasted file, and grants nothing', { skip: ski
   assert.match((await askAs(tab, '/v1/commands', up)).text, /cannot deploy another version/);
   assert.equal((await askAs(await logIn('steward:shop'), '/v1/targets/shop/project/files')).status, 403);
 });
+
+test('a take-over brings the data that a plain folder does not send', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = projectAt(fleet, 'notes', join(fleet.work, 'notes'));
+  const volumes = ['./data:/www', './notes.db:/notes.db'];
+  const web = { image: 'busybox', init: true, command: 'httpd -f -h /www', ports: ['127.0.0.1:8091:80'], volumes };
+  const compose = JSON.stringify({ services: { web } });
+  await write(project.repository, { 'compose.yaml': compose, 'data/index.html': 'old', 'notes.db': 'rows' });
+  await docker('compose', '--project-directory', project.repository, 'up', '--detach');
+  await project.must('up', '--yes', '--allow-root', '--take-over', 'notes');
+  assert.equal(await served(project), 'old');
+  assert.match(await project.must('exec', 'notes', '--', 'cat', '/notes.db'), /rows/);
+});
