@@ -56,7 +56,7 @@ test('a failed upgrade leaves the whole old data', { skip }, async (t) => {
 
   await t.test('a daemon that dies after the old files are deleted brings them back', async () => {
     const newFiles = join(await project.stateRoot(), 'data/volumes/db/18/docker/PG_VERSION');
-    await project.must(...upgrade, '--detach');
+    await project.idunn(...upgrade, '--detach');
     await until(() => existsSync(newFiles), Boolean, { limitMs: 180_000 });
     process.kill(daemon, 'SIGKILL');
     await fleet.daemon();
