@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
@@ -59,6 +59,7 @@ test('a failed upgrade leaves the whole old data', { skip }, async (t) => {
     await project.idunn(...upgrade, '--detach');
     await until(() => existsSync(newFiles), Boolean, { limitMs: 180_000 });
     process.kill(daemon, 'SIGKILL');
+    assert.match(readFileSync(join(await project.stateRoot(), 'data/project.json'), 'utf8'), /"upgrading":"db"/);
     await fleet.daemon();
     const status = async () => JSON.parse((await project.idunn('status', 'shop', '--json')).out).targets[0];
     await until(status, ({ transaction }) => transaction === null, { againMs: 2_000 });
@@ -69,6 +70,12 @@ test('a failed upgrade leaves the whole old data', { skip }, async (t) => {
 
 test('an upgrade to 18 moves the data within its volume', { skip }, async (t) => {
   const { project, before } = await beforeUpgrade(t);
+
+  await t.test('a dump does not guess among several databases, and add sees the server', async () => {
+    assert.match(await refusalOf(project, 'postgres', 'shell', '--dump'), /the server has old books/);
+    assert.match(await project.must('postgres', 'shell', '--dump', '--', '--dbname=shop'), /COPY public.goods/);
+    assert.match(await refusalOf(project, 'add', 'postgres'), /already, in db/);
+  });
 
   await t.test('its snapshot is the way back', async () => {
     const snapshot = /snapshot +(\/\S+)/.exec(await project.must(...upgrade))?.[1] ?? assert.fail();

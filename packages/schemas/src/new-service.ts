@@ -117,7 +117,7 @@ export const serverAdded = z.object({
   /** For another major version: the old files, and the services that had a database in them. */
   moved: z.object({ from: z.string(), owners: z.array(z.string()) }).nullable(),
   /** In a Compose project, `server` is a container, and no step follows. A compose file needs these `lines`. */
-  project: z.exactOptional(z.object({ lines: z.array(z.string()), passwordVariable: z.string() })),
+  project: z.exactOptional(z.object({ lines: z.array(z.string()), passwordVariable: z.string().nullable() })),
 });
 export type ServerAdded = z.infer<typeof serverAdded>;
 

@@ -9,7 +9,8 @@ const EXAMPLES = `
 The server is a service named SERVICE-KIND, on loopback, with a generated password.
 A second run changes nothing but the version. A new major version starts empty:
 stop and back up the service, add that version with --replace, and restore the backup.
-A lone Dockerfile gets the server as a container. For a compose file, it prints the lines to add.
+A lone Dockerfile gets the server as a container, whose data stays with a new version.
+For a compose file, the command prints the lines to add.
 
 Examples:
   idunn add redis

@@ -15,7 +15,7 @@ export function reportForProject(
   const isLone = lines.length === 0;
   const notes = isLone && isNew ? ['The next deployment starts it, empty.'] : [];
   const commit = [
-    `${idunn} env set ${target} ${passwordVariable}=$(openssl rand -hex 24)`,
+    ...(passwordVariable === null ? [] : [`${idunn} env set ${target} ${passwordVariable}=$(openssl rand -hex 24)`]),
     `git commit -am "Add ${server}"`,
   ];
   const next = [...(isLone ? [] : commit), `${idunn} up ${target}`];

@@ -7,7 +7,11 @@ import { clientCommand, type ProjectContract } from '@idunn/release';
 const NAMES = {
   postgres: /^(?:postgres(?:ql)?|postgis|pgvector|pgvecto-rs|pgautoupgrade|paradedb|timescaledb(?:-ha)?)$/,
   mysql: /^(?:mysql|mariadb|percona)(?:-server)?$/,
+  redis: /^(?:redis|valkey)$/,
 } as const;
+
+export const runsServer = ({ name, image }: ProjectContract['services'][number], kind: keyof typeof NAMES): boolean =>
+  NAMES[kind].test(image?.replace(/^.*\//, '').split(/[:@]/)[0] ?? name);
 
 export function databaseCommand(
   { services }: Pick<ProjectContract, 'services'>,
@@ -15,9 +19,7 @@ export function databaseCommand(
 ): Outcome<{ readonly container: string; readonly command: readonly string[] }> {
   const kind = psql ? 'postgres' : 'mysql';
   const lasting = services.filter(({ isOneOff }) => !isOneOff);
-  const servers = lasting.filter(({ name, image }) =>
-    NAMES[kind].test(image?.replace(/^.*\//, '').split(/[:@]/)[0] ?? name),
-  );
+  const servers = lasting.filter((service) => runsServer(service, kind));
   const container = named ?? (servers.length === 1 ? servers[0]?.name : undefined);
   if (container === undefined) {
     const choices = (servers.length > 0 ? servers : lasting).map(({ name }) => name).join(', ');

@@ -1,9 +1,10 @@
 // `idunn add` for a Compose project. The server is a container of the project, so its next deployment starts it.
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest, ServerAdded } from '@idunn/client';
-import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { digestBytes, type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import { type BindingDocument, passwordVariableOf, projectOf, rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
+import { runsServer } from '../exec/project-database.ts';
 import { recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import { servedLast } from '../verify/dossier.ts';
@@ -20,7 +21,8 @@ export async function addToProject(
     return refused(refusal('request-invalid', reason, { remedy: `Run idunn add ${kind} --to ${target}.` }));
   }
   const server = wantedContainer(bound.binding, request);
-  const passwordVariable = passwordVariableOf(kind);
+  const variable = passwordVariableOf(kind);
+  const passwordVariable = Object.hasOwn(bound.binding.environment, variable) ? null : variable;
   const answer = (changed: string[], lines: readonly string[]): Outcome<ServerAdded> =>
     ok({
       schema: 'idunn.server-added/v1',
@@ -37,9 +39,12 @@ export async function addToProject(
   const served = projectOf((await servedLast(context.store, target))?.plan.launch);
   const dockerfile = compose?.dockerfile ?? (compose?.files === undefined ? served?.dockerfile : undefined);
   if (dockerfile === undefined) {
-    if (served?.services.some(({ name }) => name === kind)) {
+    const existing = served?.services.find(
+      (one) => one.name === kind || runsServer(one, SERVERS[kind].store ?? 'redis'),
+    );
+    if (existing !== undefined) {
       const remedy = 'To change its version, edit its image in the compose file.';
-      return refused(refusal('init-exists', `${target} has a container ${kind} already.`, { remedy }));
+      return refused(refusal('init-exists', `${target} has such a server already, in ${existing.name}.`, { remedy }));
     }
     const built = served?.services.find(({ image, isOneOff }) => image === null && !isOneOff);
     return answer([], composeLines(server, built?.name ?? compose?.website?.split(':')[0] ?? 'app'));

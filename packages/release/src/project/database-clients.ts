@@ -16,7 +16,16 @@ user=$(setting POSTGRES_USER POSTGRESQL_USERNAME PGUSER)
 database=$(setting POSTGRES_DB POSTGRESQL_DATABASE PGDATABASE)
 password=$(setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD PGPASSWORD)
 export PGUSER="\${user:-postgres}" PGDATABASE="\${database:-\${user:-postgres}}" PGPASSWORD="$password"
-if [ "$mode" = dump ]; then exec pg_dump --no-password "$@"; fi
+if [ "$mode" = dump ]; then
+  case " $*" in *' -d'* | *' --dbname'*) exec pg_dump --no-password "$@" ;; esac
+  others=$(psql --no-password -XAtc "SELECT string_agg(datname, ', ') FROM pg_database
+    WHERE NOT datistemplate AND datname NOT IN ('postgres', current_database())")
+  if [ -n "$others" ]; then
+    echo "Beside $PGDATABASE, the server has $others. To choose one, add: -- --dbname=NAME" >&2
+    [ -n "$database" ] || exit 2
+  fi
+  exec pg_dump --no-password "$@"
+fi
 if [ "$mode" = read ]; then export PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on"; fi
 exec psql --no-password --set=ON_ERROR_STOP=1 "$@"`;
 
@@ -29,8 +38,9 @@ if [ -z "$password" ] || [ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_P
   password=$(setting MARIADB_PASSWORD MYSQL_PASSWORD)
 fi
 export MYSQL_PWD="$password"
-set -- --host=localhost --user="\${user:-root}" "$@"
+set -- --host=localhost --default-character-set=utf8mb4 --user="\${user:-root}" "$@"
 if [ "$mode" = dump ]; then
+  [ -z "$database" ] || echo "This dump holds only the database $database." >&2
   exec "$(command -v mariadb-dump || echo mysqldump)" --single-transaction --routines --events --no-tablespaces \\
     "\${database:---all-databases}" "$@"
 fi

@@ -60,7 +60,13 @@ function settingsOf({ kind, version }: ProjectServer, password: string): Setting
       return {
         path: '/var/lib/mysql',
         check: `${kind === 'mysql' ? 'mysqladmin' : 'mariadb-admin'} ping -h 127.0.0.1`,
-        environment: { MYSQL_DATABASE: APP, MYSQL_USER: APP, MYSQL_PASSWORD: password, MYSQL_ROOT_PASSWORD: password },
+        environment: {
+          MYSQL_DATABASE: APP,
+          MYSQL_USER: APP,
+          MYSQL_PASSWORD: password,
+          MYSQL_ROOT_PASSWORD: password,
+          ...(kind === 'mariadb' && { MARIADB_AUTO_UPGRADE: '1' }),
+        },
       };
     case 'redis':
     case 'valkey':

@@ -1,4 +1,4 @@
-import { chmod, chown, lstat, readdir, rename } from 'node:fs/promises';
+import { chmod, chown, lstat, readdir, rename, writeFile } from 'node:fs/promises';
 import { removeTree } from '@idunn/kernel/ownership';
 import { MODES, makeOpenDirectory, walk } from '../run/pinned.ts';
 import { below } from '../run/storage.ts';
@@ -9,6 +9,8 @@ const OF_CLUSTER = new Set(
   pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase
   pg_wal pg_xact postmaster.opts postmaster.pid`.split(/\s+/),
 );
+
+const MOVED = 'moved-by-an-upgrade';
 
 /** Deletes the cluster in `from`, and moves the other files to `to`. No container may have either mounted. */
 export async function clearCluster(data: string, from: string, to: string): Promise<void> {
@@ -23,6 +25,8 @@ export async function clearCluster(data: string, from: string, to: string): Prom
   for (const name of await readdir(path)) {
     if (below(`${from}/${name}`, to) === null) await rename(`${path}/${name}`, `${destination.found.path}/${name}`);
   }
+  // initdb refuses a directory that has a file, so the old version cannot start empty here (C4).
+  await writeFile(`${path}/${MOVED}`, '', { flag: 'wx' });
   await chown(destination.found.path, status.uid, status.gid);
   // The new directory may lie inside the old one, and the new image's user may be another.
   await chmod(path, MODES.directory);

@@ -10,6 +10,7 @@ import { volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { walk } from '../run/pinned.ts';
 import { anonymousVolume, below, pathsOf } from '../run/storage.ts';
+import { readLedger } from '../run/stored.ts';
 
 /** The `VOLUME` of the official image. */
 const VOLUMES = { before18: '/var/lib/postgresql/data', since18: '/var/lib/postgresql' } as const;
@@ -80,7 +81,7 @@ export async function majorOfFiles(data: string, directory: string): Promise<num
 
 /**
  * Since version 18, each version of the image has a directory of its own. So it could start empty beside the files of
- * another, as after the restore of an older backup (C4).
+ * another, as after the restore of an older backup (C4). Nothing may start on a half-loaded database either.
  */
 export async function checkNoFilesMissed(
   context: Pick<ComposeContext, 'engine'>,
@@ -88,6 +89,11 @@ export async function checkNoFilesMissed(
   data: string,
   services: readonly string[],
 ): Promise<Outcome<'checked'>> {
+  const { upgrading } = await readLedger({ data });
+  if (upgrading !== undefined) {
+    const remedy = `Run idunn restore ${project.target}, and choose the snapshot from before the upgrade.`;
+    return refused(refusal('migration-unfinished', `The upgrade of ${upgrading} stopped halfway.`, { remedy }));
+  }
   for (const name of services.filter((one) => project.images[one]?.volumes.includes(VOLUMES.since18))) {
     const found = await postgresService(context, project, name);
     if (!found.ok) return found;

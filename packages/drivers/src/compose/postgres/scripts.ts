@@ -9,13 +9,16 @@ else printf %s "\${POSTGRES_USER:-postgres}"; fi`;
 /** As in the official entry point. The user postgres is 70 on Alpine, and 999 on Debian. */
 export const OWN_FILES = 'find "$PGDATA" ! -user postgres -exec chown -h postgres:postgres {} +';
 
-/** Takes the server's options. Nothing but the upgrade can reach this loopback, so it needs no password. */
+/**
+ * Takes the server's options. Nothing but the upgrade can reach this loopback, so it needs no password. A background
+ * worker, such as pg_cron's, would write, and keep a database from being replaced.
+ */
 export const START_SERVER = `rm -f "$PGDATA/postmaster.pid"
 chmod 700 "$PGDATA"
 echo 'host all all 127.0.0.1/32 trust' > ${SCRATCH}/hba
 postgres "$@" -c hba_file=${SCRATCH}/hba -c listen_addresses=127.0.0.1 -c port=5432 -c unix_socket_directories= \\
   -c ssl=off -c fsync=off -c full_page_writes=off -c autovacuum=off -c archive_mode=off -c synchronous_standby_names= \\
-  -c cron.launch_active_jobs=off -c logging_collector=off -c log_destination=stderr > ${SCRATCH}/log 2>&1 &
+  -c max_worker_processes=0 -c logging_collector=off -c log_destination=stderr > ${SCRATCH}/log 2>&1 &
 until pg_isready --quiet; do
   kill -0 $! 2> /dev/null || { cat ${SCRATCH}/log >&2; exit 1; }
   sleep 0.1

@@ -1,8 +1,11 @@
 // The upgrade's part in a deployment's trial. Unlike the rest of a trial, it is never left out.
+
+import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReleaseProgress, StateContract } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
+import { namesIn } from '../../system/files.ts';
 import { copyProjectData } from '../data/copy.ts';
 import { seconds } from '../data/project-copy.ts';
 import { dataDirectory } from '../names.ts';
@@ -24,6 +27,13 @@ export async function upgradeTrialFor(
   if (!found.ok) return found;
   const upgrades = found.value;
   if (old === null || upgrades.length === 0) return ok(null);
+  // A copy by pg_basebackup has no slots, so the trial would not find them.
+  for (const { service, from } of upgrades) {
+    const [slot] = await namesIn(join(dataDirectory(state), from.directory, 'pg_replslot'));
+    if (slot === undefined) continue;
+    const remedy = 'Drop it with pg_drop_replication_slot, and create it again after the upgrade.';
+    return refused(refusal('migration-unsupported', `A dump of ${service} cannot carry its slot ${slot}.`, { remedy }));
+  }
   if (upgradeDatabase) return ok(new UpgradeTrial(copy, { old, next, upgrades }, state, progress));
   const reason = `This version takes ${upgrades.map(describeUpgrade).join(' and ')}, which cannot read the old files.`;
   const remedy =

@@ -7,7 +7,7 @@ import { freeBytesAt, SPARE_BYTES } from '../data/room.ts';
 import type { RunnableProject } from '../ports.ts';
 import { prepareMounts } from '../run/mounts.ts';
 import { prepareProject } from '../run/prepare.ts';
-import { readLedger } from '../run/stored.ts';
+import { readLedger, updateLedger } from '../run/stored.ts';
 import { clearCopy, type IsolatedCopy, onCopy } from '../trial/copy.ts';
 import { yieldCopy } from '../trial/start.ts';
 import { isLargerThan } from '../trial/written.ts';
@@ -73,10 +73,12 @@ async function upgradeServer(
   orThrow(await clearCopy(copy));
 
   const next = await withMounts(copy, orders.next, signal);
+  await updateLedger(orders.next.placement, (ledger) => ({ ...ledger, upgrading: service }));
   await clearCluster(data, from.directory, to.directory);
   const after = await startIdle(copy, next, { server: standingAlone(next, service) }, signal);
   await loadCluster({ server: after('server'), options: to.options ?? [], file }, dumped);
   orThrow(await clearCopy(copy));
+  await updateLedger(orders.next.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
 }
 
 /** Prepares a release under the upgrade's names, and its mounted files as its own start would. */

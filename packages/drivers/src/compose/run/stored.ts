@@ -52,6 +52,8 @@ const ledgerSchema = z.object({
   failing: z.array(z.string()).nullable().default(null),
   /** Whether the website's `/` failed at the last start. `null` before the first. */
   hasFrontPageFailed: z.boolean().nullable().default(null),
+  /** The service whose database is half loaded. Only the upgrade's end or a restore clears it. */
+  upgrading: z.string().optional(),
   /** The project of plain Compose from which the data was taken over. */
   movedFrom: z.string().optional(),
   /** A digest of when its containers had last started, at the time of the copy. */
