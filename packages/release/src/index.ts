@@ -135,6 +135,7 @@ export {
 } from './plan/host-facts.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { codeVersionOfPlan } from './plan/pinned-images.ts';
+export { isPublicRegistry } from './plan/preview-build.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, registryLogin, sourceOf, withCommandSecrets } from './plan/secrets.ts';
 export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
@@ -172,6 +173,7 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
+export { projectOrder } from './project/order.ts';
 export { hostsOverlap, usedAddresses } from './project/ports.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export type { Recipe } from './recipe/schema.ts';

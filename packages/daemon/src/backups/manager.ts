@@ -144,7 +144,9 @@ export class BackupKeeper {
     const own = listed.value.backups.filter(
       ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
     );
-    if (own[0] && commitOfVersion(own[0].manifest.revision) === commit) return ok(own[0]);
+    // A project's snapshot shows the data before its deployment, and that of the first shows none.
+    const isBefore = own[0]?.manifest.project !== undefined && own[0].manifest.kind === 'deployment';
+    if (own[0] && commitOfVersion(own[0].manifest.revision) === commit && !isBefore) return ok(own[0]);
     onTake();
     const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
     const taken = await this.#take(order, signal, settings, {

@@ -31,6 +31,8 @@ export interface PreviewOrder {
   readonly route: Table;
   /** The value that stands in for a password of production. */
   readonly standIn: (password: string) => string;
+  /** By variable, those secrets of a Compose project that are only the URL of one of its containers. */
+  readonly containerUrls?: Binding['environment'];
 }
 
 export interface GeneratedBinding {
@@ -49,6 +51,7 @@ const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_
   outside_links colliding_names`;
 const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
 const OF_STATE = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
+const OF_COMPOSE = 'files dockerfile servers profiles website health untracked';
 const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits';
 
 const pick = (table: unknown, keys: string): Table =>
@@ -111,6 +114,10 @@ function copyOf(order: PreviewOrder, member: PreviewMember, { binding, document 
     source: { ...source, ...(isOwn && order.source) },
     registry,
     runner,
+    compose: binding.compose && {
+      ...pick(written['compose'], OF_COMPOSE),
+      grants: order.settings.private_images?.map((repository) => `private-image:${repository}`),
+    },
     retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
     route: binding.route && {
       ...pick(written['route'], OF_ROUTE),
@@ -175,17 +182,22 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
   const overrides = Object.entries(settings.environment).filter(
     ([name]) => sharesSource(binding, app.binding) || Object.hasOwn(own, name),
   );
-  const variables = previewVariables(own, {
-    tables: binding.secret,
-    links: Object.keys(link),
-    overrides: Object.fromEntries(overrides),
-    standIn: order.standIn,
-  });
+  const variables = previewVariables(
+    { ...own, ...order.containerUrls },
+    {
+      hasContainers: binding.compose !== undefined,
+      tables: binding.secret,
+      links: Object.keys(link),
+      overrides: Object.fromEntries(overrides),
+      standIn: order.standIn,
+    },
+  );
   Object.assign(secrets, variables.secrets);
   if (!settings.workers) delete variables.environment['SOLID_QUEUE_IN_PUMA'];
   const secret = mapValues(binding.secret, (table, name) => {
     const server = table.server && copyOfService(table.server);
-    if (server || table.generate) return server ? { server } : { stored: true, generate: true };
+    // A project's databases get their passwords while its data is copied, and so before any secret is generated.
+    if (server || (table.generate && !binding.compose)) return server ? { server } : { stored: true, generate: true };
     secrets[name] = { kind: 'stand-in', secret: name };
     return { stored: true };
   });
@@ -215,7 +227,10 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
     // Production's requests are not for a branch to see.
     rehearsal: isServer ? undefined : { ...pick(written['rehearsal'], 'timeout_ms copy_limit_bytes'), replay: 'off' },
   };
-  return { ...variables, tables };
+  const files = Object.entries(binding.compose?.untracked ?? {}).flatMap(([path, file]) =>
+    'secret' in file ? path : [],
+  );
+  return { ...variables, random: [...variables.random, ...files], tables };
 }
 
 /** The lines that lead to the server which stands in for a hosted database. `null` if there is none. */

@@ -1,4 +1,5 @@
 // Gives a new preview its data: a scrubbed copy of production's, or what a command seeds.
+
 import { lastServed, type Requester } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { PreviewSettings } from '@idunn/release';
@@ -6,6 +7,7 @@ import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import type { PreviewDeps } from './deps.ts';
+import { projectScrub } from './project.ts';
 
 const SEED_LIMIT_MS = 3_600_000;
 const OUTPUT_CHARACTERS = 16_384;
@@ -26,6 +28,12 @@ export interface DataCopyOrder extends DataOrder {
   readonly run: (
     action: { kind: 'up'; ref: string } | { kind: 'restore'; file: string; fromService: string },
   ) => Promise<Outcome<unknown>>;
+}
+
+interface SeedOrder extends DataOrder {
+  readonly argv: readonly string[];
+  /** Of a Compose project. It defaults to the website's. */
+  readonly container?: string | undefined;
 }
 
 export type CopiedData = Readonly<{ backup: string; takenAt: string; commit: string }>;
@@ -50,7 +58,16 @@ export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise
   if (!backup.ok) return backup;
   const { file, manifest } = backup.value;
   progress(`Copying the data of ${from}, as of ${manifest.takenAt}`);
-  const request = { file, plan, release, scrub, neutralise, uploads, progress };
+  const request = {
+    file,
+    plan,
+    release,
+    scrub,
+    neutralise,
+    uploads,
+    progress,
+    ...projectScrub(deps, order.into, settings),
+  };
   const restored = await scrubBackup(request, signal, (scrubbed) => restore(order, scrubbed, commit));
   return restored.ok ? ok({ backup: file, takenAt: manifest.takenAt, commit }) : restored;
 }
@@ -89,10 +106,11 @@ export async function serverOf(
 /** Runs a command in the running preview, as `idunn exec --with-lease` does. */
 export async function seedData(
   { context, drivers, parts }: PreviewDeps,
-  { into, argv, by, signal, progress }: DataOrder & { readonly argv: readonly string[] },
+  { into, argv, container, by, signal, progress }: SeedOrder,
 ): Promise<Outcome<unknown>> {
   progress(`Seeding ${into}`);
-  const started = await parts.execs.start({ target: into, command: [...argv], withLease: true, terminal: null }, by);
+  const request = { target: into, command: [...argv], withLease: true, terminal: null };
+  const started = await parts.execs.start({ ...request, ...(container && { container }) }, by);
   if (!started.ok) return started;
   const session = started.value;
   let [output, because] = ['', ''];

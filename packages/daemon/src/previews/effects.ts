@@ -1,4 +1,5 @@
 // What the steps of a preview do on the machine. Each deployment and removal is an ordinary command of the engine.
+
 import type { Command, Requester } from '@idunn/authority';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
@@ -14,6 +15,7 @@ import { grant, type PreviewedService, revoke } from './grant.ts';
 import type { Effects, PreviewJournal } from './lifecycle.ts';
 import { chooseMembers } from './members.ts';
 import { branchOf, titleOf } from './names.ts';
+import { projectNotes } from './project.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
 
 export interface PreviewWork {
@@ -41,10 +43,10 @@ export function effectsOf(work: PreviewWork): Effects {
     fill: (record) => withProduction((production) => fill(work, record, production)),
     deploy: (record, id) => withProduction((production) => deploy(work, record, production, id)),
     seed: ({ name: into, wish: { by } }, begin) =>
-      withProduction(async ({ settings: { seed: argv } }) => {
+      withProduction(async ({ settings: { seed: argv, container } }) => {
         if (argv === undefined) return ok('no seed');
         await begin();
-        return awake(deps, into, () => seedData(deps, { into, argv, by, signal, progress }));
+        return awake(deps, into, () => seedData(deps, { into, argv, container, by, signal, progress }));
       }),
     clear: (record) => clear(work, record),
   };
@@ -107,6 +109,8 @@ async function deploy(work: PreviewWork, record: PreviewRecord, production: Prev
       if (!started.ok) return started;
       if (isApp) transaction = started.value;
     }
+    const ofProject = await projectNotes(deps, name, production.settings);
+    if (ofProject.length > 0) await journal.write({ notes: [...notesOn(generated.value), ...ofProject] });
     return ok(await migrationOf(deps.parts, transaction));
   });
 }

@@ -1,4 +1,5 @@
 // Writes a preview's bindings with their users, directories and secrets, and deletes them again.
+
 import { execFile } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -21,6 +22,7 @@ import { addressOf } from './address.ts';
 import { type GeneratedBinding, previewBindings } from './bindings.ts';
 import type { PreviewDeps } from './deps.ts';
 import { bindingFileOf } from './members.ts';
+import { containerUrls, envFileStandIn } from './project.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
 import type { SecretSource } from './variables.ts';
 
@@ -80,6 +82,7 @@ export async function grant(
     source,
     route,
     standIn: (text: string) => digest(salt, text),
+    containerUrls: await containerUrls(deps, app.binding),
   };
   const generated = previewBindings(order, (target) => bindingFileOf(deps, target));
   if (!generated.ok) return generated;
@@ -126,7 +129,8 @@ async function valueOf({ drivers }: PreviewDeps, { binding }: BindingDocument, f
   const read = secret && (from.kind !== 'stand-in' || !('command' in secret)) ? await drivers.readSecret(secret) : null;
   if (from.kind !== 'stand-in' && read !== null) return read;
   const original = read?.ok ? read.value.toString() : 'text' in from ? from.text : from.secret;
-  const value = digest(salt, original);
+  const file = 'secret' in from && envFileStandIn(binding, from.secret, original, (one) => digest(salt, one));
+  const value = file || digest(salt, original);
   // Laravel accepts only a key of this form.
   return ok(
     Buffer.from(original.startsWith('base64:') ? `base64:${Buffer.from(value, 'hex').toString('base64')}` : value),

@@ -1,4 +1,5 @@
 // Decides what a preview gets in place of each of production's variables.
+import { unescape as decoded } from 'node:querystring';
 import { type Binding, type BoundVariable, isAlwaysGiven, slotsOfVariable } from '@idunn/release';
 import { settingOf } from '../variables/settings.ts';
 
@@ -28,10 +29,16 @@ const RAILS_KEY = 'RAILS_MASTER_KEY';
 export const withoutCredentials = (name: string, value: string): string =>
   KEY.test(name) ? '' : value.replaceAll(/(?<=\w:\/\/)[^\s/@]+@/g, '');
 
+/** Replaces the password of each URL. With `decodes`, it gets the stand-in of the text that it encodes. */
+export const withStandIns = (text: string, standIn: (password: string) => string, decodes: boolean): string =>
+  text.replaceAll(LOGIN, (_, user: string, password: string) => user + standIn(decodes ? decoded(password) : password));
+
 interface Surroundings {
   readonly tables: Binding['secret'];
   /** The names of the links that the preview keeps. */
   readonly links: readonly string[];
+  /** In a Compose project, a host name without a dot is that of a container. */
+  readonly hasContainers: boolean;
   /** The operator's own values. */
   readonly overrides: Binding['environment'];
   readonly standIn: (password: string) => string;
@@ -39,7 +46,7 @@ interface Surroundings {
 
 export function previewVariables(
   variables: Binding['environment'],
-  { tables, links, overrides, standIn }: Surroundings,
+  { tables, links, hasContainers, overrides, standIn }: Surroundings,
 ): PreviewVariables {
   const found: PreviewVariables = { environment: {}, secrets: {}, random: [], missing: [] };
   const give = (name: string, source: SecretSource, always: boolean): void => {
@@ -53,7 +60,9 @@ export function previewVariables(
     const table = kind === 'secret' && Object.hasOwn(tables, value) ? tables[value] : undefined;
     const needed = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
     const hosts = [...value.matchAll(LOGIN)].flatMap(([, , , host = '']) => (host === '{' ? [] : host));
-    const leadsOutside = [...needed, ...hosts].some((host) => !links.includes(host));
+    const leadsOutside = [...needed, ...hosts].some(
+      (host) => !links.includes(host) && !(hasContainers && /^[\w-]+$/.test(host)),
+    );
     if (Object.hasOwn(overrides, name)) {
       if (kind === 'secret') give(name, { kind: 'shared', secret: value }, true);
       else found.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
@@ -67,7 +76,7 @@ export function previewVariables(
       found.missing.push(name);
     } else {
       // The part that the URL leads to gets the same stand-in as its password.
-      const text = value.replaceAll(LOGIN, (_, user: string, password: string) => user + standIn(password));
+      const text = withStandIns(value, standIn, hasContainers);
       found.environment[name] = text === value ? bound : typeof bound === 'string' ? text : { text, always };
     }
   }

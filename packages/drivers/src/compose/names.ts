@@ -31,6 +31,12 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 /** No fleet or target has `_` in its name, so that sign keeps the parts apart. */
 export const projectName = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string => `idunn_${fleet}_${target}`;
 
+/**
+ * A build's containers get their labels from a Dockerfile, so a preview could make one pass for production's (I11).
+ * The engine names those at random, as in `/eager_turing`.
+ */
+export const isOfBuild = (containerName: string): boolean => /^\/[a-z]+_[a-z]+\d?$/.test(containerName);
+
 /** The driver's own durable files about a target. They are in no backup. The directory exists for every project. */
 export const projectDirectory = ({ directories }: Pick<Machine, 'directories'>, target: string): string =>
   join(directories.state, 'projects', target);

@@ -137,7 +137,12 @@ export type CopyProjectData = (
  */
 export type StartProjectOnCopy = (
   context: ComposeContext,
-  request: ProjectRelease & { readonly health: HealthContract; readonly data: string },
+  request: ProjectRelease & {
+    readonly health: HealthContract;
+    readonly data: string;
+    /** Works with the containers once they are up. The model also has the services that were left out. */
+    readonly whileRunning?: (project: RunnableProject, signal: AbortSignal) => Promise<void>;
+  },
   signal: AbortSignal,
 ) => Promise<Outcome<{ readonly warnings: readonly string[] }>>;
 

@@ -105,7 +105,11 @@ export function openProjectData(
       discardUndo: (grant) => usual.discardUndo(grant),
       moveIn: (request, signal) => load().then(({ driver, context }) => driver.moveIn(context, request, signal)),
     };
-    return { ...port, trials, scrubBackup: usual.scrubBackup, runningBy: (tasks) => usual.runningBy(tasks) };
+    const scrubBackup: Migrations['scrubBackup'] = (request, ...rest) =>
+      isProject(request)
+        ? load().then(({ driver, store }) => driver.projectScrubber(store)(request, ...rest))
+        : usual.scrubBackup(request, ...rest);
+    return { ...port, trials, scrubBackup, runningBy: (tasks) => usual.runningBy(tasks) };
   }
 
   return {

@@ -33,10 +33,12 @@ export function createProjectBuilds({ directories, warn }: HostOptions, projects
         return driver.runProjectStep(context, { ...request, grant }, signal, line);
       },
       async forget(target) {
+        if (hasImages()) {
+          await (await open()).removeUnused();
+          void (await open()).updateStore();
+        }
+        // The layers of a preview's builds are free only once its images have gone.
         await runner.forget?.(target);
-        if (!hasImages()) return;
-        await (await open()).removeUnused();
-        void (await open()).updateStore();
       },
     }),
     releases: (service) => ({

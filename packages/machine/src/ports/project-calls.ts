@@ -48,6 +48,7 @@ const order = typed<ProjectOrder>(
     environment: byName(text),
     secrets: shownPlan.shape.launch.shape.secrets,
     takeOver: text.exactOptional(),
+    isPreview: z.literal(true).exactOptional(),
     generated: list(text),
   } satisfies ShapeOf<ProjectOrder>),
 );

@@ -25,6 +25,9 @@ export function checkPreviews(document: Document, binding: Sections<BindingShape
   };
   for (const [key, isSet] of Object.entries(forCopy))
     if (isSet && previews.data !== 'copy') add(key, 'invalid-value', ': it needs data = "copy"');
+  for (const key of ['container', 'private_images'])
+    if (has('previews', key) && value['compose'] === undefined)
+      add(key, 'invalid-value', ': only a Compose project has it');
   if (has('previews', 'certificate') !== has('previews', 'key'))
     add(
       has('previews', 'key') ? 'certificate' : 'key',

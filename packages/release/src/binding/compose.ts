@@ -7,7 +7,7 @@ import { dailySchedule } from '../schedule/schedule.ts';
 const GRANT_LIMIT = 512;
 const VARIABLE_LIMIT = 1_024;
 
-const name = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,127}$/, 'a name as in the compose file');
+export const composeName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,127}$/, 'a name as in the compose file');
 
 const website = z
   .string()
@@ -31,7 +31,7 @@ export const composeTable = z.strictObject({
   files: z.array(relativePath).min(1).max(16).optional(),
   dockerfile: relativePath.optional(),
   servers: z.array(server).max(SERVER_KINDS.length).optional(),
-  profiles: list(name),
+  profiles: list(composeName),
   follow_tags: z
     .string()
     .refine((text) => dailySchedule(text) !== null, 'a time of day, such as "04:00" or "04:00 Europe/Oslo"')
@@ -46,7 +46,7 @@ export const composeTable = z.strictObject({
     .max(GRANT_LIMIT)
     .default([]),
   untracked: z.record(relativePath, untrackedFile).default({}),
-  take_over: name.optional(),
+  take_over: composeName.optional(),
 });
 
 export type ComposeBinding = z.infer<typeof composeTable>;

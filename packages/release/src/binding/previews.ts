@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { absolutePath, environmentName, isHostName, positive, target, word } from '../configuration/fields.ts';
 import { span } from '../configuration/span.ts';
 import { cpuMillis } from './build-tables.ts';
+import { composeName } from './compose.ts';
 import { route } from './route.ts';
 import { launchWordOrSecret } from './secrets.ts';
 
@@ -9,6 +10,12 @@ const command = z.array(word).min(1).max(1_024);
 const statement = z.strictObject({ what: z.string().min(1).max(1_024), statement: z.string().min(1).max(65_536) });
 /** A preview's name goes in front, and may have 63 characters. */
 const domain = z.string().max(180).refine(isHostName, 'a host name in lower case, without "*." in front');
+const repository = z
+  .string()
+  .regex(
+    /^[a-z\d-]+[.:][a-z\d.:-]+(?:\/[a-z\d._-]+)*$/,
+    'a registry with a path and no tag, such as "ghcr.io/acme/base"',
+  );
 
 const previews = z.strictObject({
   domain,
@@ -30,6 +37,8 @@ const previews = z.strictObject({
   scrub: z.union([command, z.literal(false)], 'a command such as ["bin/scrub"], or false').optional(),
   neutralise: z.array(statement).max(100).default([]),
   uploads: z.boolean().default(false),
+  container: composeName.optional(),
+  private_images: z.array(repository).max(64).optional(),
 });
 
 export type PreviewSettings = z.infer<typeof previews>;

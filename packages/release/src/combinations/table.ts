@@ -44,7 +44,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   container: { server: OWN_SERVER },
   nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   compose: {
-    previews: `Take [previews] out of the binding. ${OWN_RECIPE}`,
     tenant: `Take tenant out of the binding: a project’s containers may be root. ${OWN_RECIPE}`,
     rollout: `Name a policy without [rollout]. ${OWN_RECIPE}`,
     links: 'Call the other service by its domain, or make it a service of the compose file.',

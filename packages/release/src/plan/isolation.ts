@@ -83,8 +83,10 @@ function faultsOf({ document }: Documents[keyof Documents], rules: readonly Rule
 }
 
 /** A preview's port is on its own loopback, so the router and the probes come in by a Unix socket. */
-export function withIsolation(launch: LaunchContract, { preview_of: production }: Binding): LaunchContract {
+export function withIsolation(launch: LaunchContract, { preview_of: production, compose }: Binding): LaunchContract {
   if (production === undefined) return launch;
+  // The router reaches a project at its container's address, over a one-way link.
+  if (compose !== undefined) return { ...launch, isolated: { relaysPort: false } };
   const { endpoint } = launch;
   const container = containerOf(launch);
   return {

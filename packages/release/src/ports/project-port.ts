@@ -16,6 +16,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly grants: readonly string[];
   /** The project of plain Compose to take over. */
   readonly takeOver?: string;
+  /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */
+  readonly isPreview?: true;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];

@@ -19,8 +19,6 @@ const COPY_LIMIT_BYTES = 256 * 1_024 ** 3;
 
 /** Where a binding asks for a row of the table of combinations. */
 const USES: readonly (readonly [Feature, Path])[] = [
-  ['previews', ['previews']],
-  ['previews', ['preview_of']],
   ['tenant', ['tenant']],
   ['links', ['link']],
   ['dependencies', ['uses', 0]],
@@ -52,6 +50,9 @@ const IDLE: readonly Path[] = [
   ['limits', 'memory_bytes'],
 ];
 
+/** A preview's compose file is not trusted with these, so its generated binding sets them. */
+const OF_PREVIEW = ['workload.user', 'limits.memory_bytes', 'limits.cpu_millis'];
+
 const isWritten = ({ value }: Document, path: Path): boolean =>
   path.reduce<unknown>((inner, key) => Object(inner)[key], value) !== undefined;
 
@@ -62,10 +63,11 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
     faultAt(document, path, code, `${path.join('.')}: ${message}`);
   const places = placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas });
   const misplaced = 'a Compose project runs once, on one machine, behind the built-in router';
+  const isJudged = (path: Path): boolean => binding.preview_of === undefined || !OF_PREVIEW.includes(path.join('.'));
   const faults = [
     ...cellFaults(refusedCell('compose', places), document, ['compose'], 'feature-not-yet-supported', misplaced),
-    ...USES.flatMap(([row, at]) => refusedUse(document, row, at)),
-    ...IDLE.filter((path) => isWritten(document, path)).map((path) =>
+    ...USES.filter(([, at]) => isJudged(at)).flatMap(([row, at]) => refusedUse(document, row, at)),
+    ...IDLE.filter((path) => isJudged(path) && isWritten(document, path)).map((path) =>
       fault(path, 'with [compose], the compose file says how the project is built and run; take it out'),
     ),
     ...Object.entries(environment)

@@ -25,6 +25,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     routeAddresses: listenAddresses(binding),
     grants,
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
+    ...(binding.preview_of !== undefined && { isPreview: true }),
     environment: Object.fromEntries(
       Object.entries(environment).flatMap(([name, value]) => {
         if (isSecretReference(value)) return [];

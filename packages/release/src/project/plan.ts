@@ -3,6 +3,7 @@ import type { Binding } from '../binding/schema.ts';
 import type { Plan, ProjectContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { confinedProject } from '../plan/preview-build.ts';
 import { projectBuild } from '../plan/project-build.ts';
 import type { ProjectOutline } from '../ports/project-port.ts';
 
@@ -17,9 +18,11 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
   const stopMs = outline.graceMs + REMOVAL_MS;
   // The outline of an earlier plan has that plan's setting.
   const { sharedWriters: _, ...project } = outline.state;
+  const build = projectBuild(plan.launch.secrets);
   return {
     ...plan,
-    ...projectBuild(plan.launch.secrets),
+    ...build,
+    ...(binding.preview_of !== undefined && { runners: confinedProject(build.runners, plan.launch, binding) }),
     launch: { ...plan.launch, manager: outline.contract },
     // Unless the binding names a path, any answer shows that the route serves.
     health: { ...health, path: binding.compose?.health === undefined ? null : health.path },

@@ -66,7 +66,7 @@ export async function runSteps(
         const ofTree = { changeOwner: files?.changeOwner, ownsTree, history };
         if (grant.kind === 'compose') {
           const project = await projectStep(ports, plan, where);
-          return ports.runner.run({ ...request, cacheClearedBy, project }, signal, say);
+          return ports.runner.run({ ...request, cacheClearedBy, previewOf, project }, signal, say);
         }
         const layers = step.dockerfile && (await layersRequest(ports.releases, plan));
         const start = () => ports.runner.run({ ...request, ...ofPlan, ...ofTree, ...layers }, signal, say);

@@ -74,7 +74,12 @@ export const runner = z.discriminatedUnion('kind', [
     /** `host`: all that the machine reaches. `null`: no network at all. */
     network: z.union([z.literal('host'), confinedRunner.network]),
   }),
-  z.object({ kind: z.literal('compose'), ...anyRunner }),
+  z.object({
+    kind: z.literal('compose'),
+    ...anyRunner,
+    /** Set for a preview. `privateImages` names the repositories whose images it may take from the engine. */
+    preview: z.exactOptional(z.object({ network: networkProfile, privateImages: z.array(z.string()) })),
+  }),
 ]);
 
 export const stepCaching = z.object({

@@ -64,6 +64,8 @@ export const compose = z.object({
   changes: z.array(z.string()),
   /** The project of plain Compose whose data and ports the first deployment takes. */
   takeOver: z.exactOptional(z.string()),
+  /** Set for a preview: the grants that its compose file asks for, and without which it runs. */
+  withheld: z.exactOptional(z.array(z.string())),
 });
 
 /** The part of a state's contract that only a Compose project has. */

@@ -13,7 +13,7 @@ export interface BaseImage {
 }
 
 /** The repository prefixes under which the container engine stores every target's builds and releases. */
-const RELEASES = ['localhost/idunn', 'localhost/idunn-build', 'localhost/idunn-compose'];
+export const RELEASES = ['localhost/idunn', 'localhost/idunn-build', 'localhost/idunn-compose'];
 /** Docker's own syntax. Any other frontend could use images that the binding does not grant. */
 export const FRONTENDS: readonly string[] = ['docker.io/docker/dockerfile', 'docker.io/docker/dockerfile-upstream'];
 

@@ -17,6 +17,8 @@ import { pruneLayers, sealImage } from './seal-image.ts';
 
 export interface BuildSurroundings extends BuildMachine {
   readonly sharedBuilder?: SharedBuilder | undefined;
+  /** Replaces `sealImage`, for a caller whose image stays in the engine. */
+  readonly seal?: typeof sealImage;
   readonly uid: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -108,7 +110,7 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
 
 async function build(
   { request, tree, paths, signal, redact }: RunContext,
-  { engine, sharedBuilder }: BuildSurroundings,
+  { engine, sharedBuilder, seal = sealImage }: BuildSurroundings,
   { order, use, owner, isOldDocker }: PreparedBuild,
   anchoring: Anchoring | null,
   write: (text: string) => void,
@@ -122,7 +124,7 @@ async function build(
     refused(refusal('step-failed', `The build’s files cannot be prepared: ${messageOf(error)}`)),
   );
   if (!built.ok) return built;
-  return sealImage(engine, built.value, { request, tree, paths, signal, owner, write });
+  return seal(engine, built.value, { request, tree, paths, signal, owner, write });
 }
 
 function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barred: string | null): string {

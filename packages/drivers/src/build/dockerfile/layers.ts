@@ -8,6 +8,8 @@ import { call, textOf } from '../../runtime/containers/http.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 
 export const BUILD_LABEL = 'idunn.build';
+/** Overrides a base image's label, by which Compose would take a preview's build for a project's container. */
+export const NO_PROJECT = { 'com.docker.compose.project': '-' } as const;
 
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);
 

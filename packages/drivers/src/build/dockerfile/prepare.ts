@@ -12,7 +12,7 @@ import type { ContextUse } from './clone.ts';
 import { ignoringOf, inTree, textInTree } from './context.ts';
 import { factsOf, gitPathsOf } from './facts.ts';
 import { NeedsNetwork } from './flags.ts';
-import { BUILD_LABEL, builtName, layerKey, layerOwner, shortHash, wasBuiltWith } from './layers.ts';
+import { BUILD_LABEL, builtName, layerKey, layerOwner, NO_PROJECT, shortHash, wasBuiltWith } from './layers.ts';
 import { rewrite } from './rewrite.ts';
 
 export const GRANT_NETWORK = 'write network = "host" under [runner.dockerfile] in the binding';
@@ -34,6 +34,8 @@ export interface BuildMachine {
   readonly stages: string;
   /** Reads the machine's logins. */
   readonly login?: Pulling['login'] | undefined;
+  /** Replaces `obtainBase`, for a caller with stricter rules. */
+  readonly obtain?: typeof obtainBase;
 }
 
 const OLD_DOCKER = /^Docker (?:1\d|20)\./;
@@ -59,7 +61,7 @@ export async function prepareBuild(
 
 async function prepare(
   { request, grant, tree, signal, line }: StepContext<DockerfileGrant>,
-  { engine, stages, login }: BuildMachine,
+  { engine, stages, login, obtain = obtainBase }: BuildMachine,
 ): Promise<Outcome<PreparedBuild>> {
   const build = request.step.dockerfile;
   if (build === undefined) throw new TypeError('a step without a Dockerfile');
@@ -81,7 +83,7 @@ async function prepare(
   const owner = layerOwner(stages, target);
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
   const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
-  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history };
+  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history, ...(isPreview && NO_PROJECT) };
   // Every later plan repeats the last `--no-cache`, and only the first of them looks for newer images.
   const [clearedBy] = request.cacheClearedBy?.split('+') ?? [];
   const isCleared = Boolean(clearedBy) && !(await wasBuiltWith(engine, owner, history));
@@ -94,7 +96,7 @@ async function prepare(
   };
   const images = new Map<string, BaseImage>();
   for (const name of granted.value) {
-    const pulled = await obtainBase(engine, name, pulling);
+    const pulled = await obtain(engine, name, pulling);
     if (signal.aborted) return refused(refusal('work-aborted', 'The build was withdrawn.'));
     if (!pulled.ok) return pulled;
     images.set(name.reference, pulled.value);

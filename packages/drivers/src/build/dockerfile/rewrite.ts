@@ -95,6 +95,8 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     for (const one of stage.instructions) {
       // Drop the last stage's ONBUILD triggers. Nothing is built on that stage.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
+      // With labels, a branch could keep its layers, or make its build's containers pass for production's (I11).
+      if (context.preview && /^(?:ONBUILD )?LABEL\b/i.test(`${one.keyword} ${one.text}`)) continue;
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
         const given = context.args.get(name) ?? (value === null ? globals.get(name) : undefined);
@@ -128,8 +130,6 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
           ? [after(exported, command(one, scope.shell), scope.shell)]
           : copies(one, variables, files);
       lines.push(...texts.map((text) => `${head} ${text}`));
-      // A branch may overwrite the label by which its layers are removed.
-      if (context.preview && one.keyword === 'LABEL') lines.push(`LABEL ${labels.join(' ')}`);
     }
   }
   // I11: BUILDKIT_SYNTAX selects the builder, and related arguments select its caches and network.

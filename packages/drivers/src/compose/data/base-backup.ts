@@ -18,7 +18,7 @@ const COMMAND = ['pg_basebackup', '--pgdata=-', '--format=tar', '--wal-method=fe
 const [HEADER_BYTES, STDOUT] = [8, 1];
 /** The end of its error output that is kept, in characters. */
 const ERROR_LIMIT = 300;
-const inspected = z.object({ Config: z.object({ Env: z.array(z.string()).nullish() }) });
+const inspected = z.object({ Config: z.object({ Env: z.array(z.string()).nullish(), User: z.string().nullish() }) });
 
 export interface BaseBackupOrders extends BlockWatch {
   readonly socket: string;
@@ -42,9 +42,11 @@ export async function takeBaseBackup(orders: BaseBackupOrders): Promise<void> {
   if (live === null || above === null || server === undefined) throw new Error('no container runs it');
   const ask = async <T>(request: Call, schema: z.ZodType<T>): Promise<T> =>
     schema.parse(JSON.parse(orThrow(await call(socket, request, textOf))));
-  const { Env } = (await ask({ method: 'GET', path: `/containers/${server.id}/json` }, inspected)).Config;
+  const { Env, User: own } = (await ask({ method: 'GET', path: `/containers/${server.id}/json` }, inspected)).Config;
   const { uid, gid } = live.status;
-  const body = { Cmd: COMMAND, User: `${uid}:${gid}`, Env: loginOf(Env ?? []), AttachStdout: true, AttachStderr: true };
+  // PostgreSQL never runs as root, and a preview must not get root by a directory that root owns.
+  const User = uid === 0 ? (own ?? '') : `${uid}:${gid}`;
+  const body = { Cmd: COMMAND, User, Env: loginOf(Env ?? []), AttachStdout: true, AttachStderr: true };
   const { Id } = await ask(
     { method: 'POST', path: `/containers/${server.id}/exec`, body },
     z.object({ Id: z.string() }),

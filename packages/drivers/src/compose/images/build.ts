@@ -167,7 +167,7 @@ async function takeBuilt(work: ImageWork, name: string, before: EngineImage | nu
   return hold(work, before);
 }
 
-async function hold({ context, target }: ImageWork, image: EngineImage): Promise<Outcome<EngineImage>> {
+export async function hold({ context, target }: ImageWork, image: EngineImage): Promise<Outcome<EngineImage>> {
   const name = heldName(repositoryOf(context, target), image.Id);
   const tagged = image.RepoTags.includes(name) ? ok(null) : await tagImage(context.engine, image.Id, name);
   return tagged.ok ? ok(image) : tagged;

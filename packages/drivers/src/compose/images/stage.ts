@@ -8,7 +8,7 @@ import { placeOfPath } from '../names.ts';
 import type { BuildSection } from './builds.ts';
 
 /** The place of a model's path in the tree. `null` for a URL, and for a path outside the repository. */
-function inTree(path: string): string | null {
+export function inTree(path: string): string | null {
   const place = isAbsolute(path) ? placeOfPath(unescaped(path)) : null;
   return place?.kind === 'tree' ? place.inTree : null;
 }
@@ -31,7 +31,7 @@ export function stagedSection(tree: string, section: BuildSection): BuildSection
   };
 }
 
-const dockerfileOf = ({ context, dockerfile = 'Dockerfile' }: BuildSection): string | null =>
+export const dockerfileOf = ({ context, dockerfile = 'Dockerfile' }: BuildSection): string | null =>
   isAbsolute(context) ? inTree(resolve(context, dockerfile)) : null;
 
 export async function readFacts(tree: string, section: BuildSection): Promise<DockerfileFacts> {

@@ -17,6 +17,7 @@ import { runStep } from '../../build/runner/step.ts';
 import { makeDirectory, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
+import { makePreviewImages } from '../preview/images.ts';
 import { writeContents } from '../read/coolify/in-tree.ts';
 import { loadProject } from '../read/load.ts';
 import { makeImages } from './build.ts';
@@ -79,7 +80,7 @@ async function writeImages(context: ComposeContext, site: StepContext<ComposeGra
   const clearsCache = cleared !== '' && !done.includes(cleared);
   const { redact } = loaded.value;
   const work = { context, target, project, tree, loaded: loaded.value, clearsCache, signal, line, redact };
-  const images = await makeImages(work);
+  const images = await (launch.isolated ? makePreviewImages(work, site) : makeImages(work));
   if (!images.ok) return refused({ ...images.refusal, reason: redact(images.refusal.reason) });
   await writeFile(join(paths.inputs, PROJECT_ARTIFACTS.images), `${JSON.stringify(images.value, null, 2)}\n`);
   const noted = [cleared, ...done].slice(0, CLEARED_LIMIT).join('\n');

@@ -2,6 +2,7 @@ import { type Outcome, ok, refused } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import type { LoadProject } from '../ports.ts';
+import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';
 import { AS_JSON, type ConfigRequest, loneModel, modelOf, runConfig } from './config.ts';
 import { withFileVariables } from './file-variables.ts';
 import { judgeModel, whyRefused } from './grants/judge.ts';
@@ -21,8 +22,8 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
   const read = await readModel(context, reading, signal);
   if (!read.ok) return read;
   // The router publishes the plan's TCP ports and no others, whatever the model says today.
-  const judged = judgeModel(read.value, {
-    grants: project.grants,
+  const judged = judgeModel(launch.isolated ? withoutGrants(read.value) : read.value, {
+    grants: launch.isolated ? PREVIEW_GRANTS : project.grants,
     trackedAt: (path) => trackedAt(tree, path),
     isReplaced: ({ protocol }) => protocol === 'tcp',
   });

@@ -1,5 +1,6 @@
 import type { Outcome } from '@idunn/kernel';
 import type { ProjectOrder, ProjectOutline } from '@idunn/release';
+import { outlinePreview } from '../preview/outline.ts';
 import { inspectProject } from './inspect.ts';
 import { outlineOf } from './outline.ts';
 import type { ReadingContext } from './sandboxed.ts';
@@ -13,5 +14,6 @@ export async function outlineProject(
   signal: AbortSignal,
 ): Promise<Outcome<ProjectOutline>> {
   const inspected = await inspectProject(context, order, tree, signal);
-  return inspected.ok ? outlineOf(order, inspected.value, (path) => trackedAt(tree, path)) : inspected;
+  const outline = order.isPreview ? outlinePreview : outlineOf;
+  return inspected.ok ? outline(order, inspected.value, (path) => trackedAt(tree, path)) : inspected;
 }

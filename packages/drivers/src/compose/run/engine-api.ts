@@ -3,7 +3,7 @@ import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { LABEL } from '../names.ts';
+import { isOfBuild, LABEL } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;
 
@@ -12,7 +12,7 @@ const LINE_LIMIT = 1_000;
 const NUMBER_LABEL = 'com.docker.compose.container-number';
 
 const labels = z.record(z.string(), z.string());
-const listSchema = z.array(z.object({ Id: z.string(), Labels: labels.nullable() }));
+const listSchema = z.array(z.object({ Id: z.string(), Names: z.array(z.string()).nullish() }));
 const inspectedSchema = z.object({
   Id: z.string(),
   Image: z.string(),
@@ -95,7 +95,10 @@ export async function containersWith(
   const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
   const found: ProjectContainer[] = [];
-  for (const one of await Promise.all(listed.value.map(({ Id }) => inspectContainer(context, Id)))) {
+  // Under plain Compose, a `container_name` may look like any other.
+  const isPlacement = wanted[LABEL.project]?.startsWith('idunn') === true;
+  const own = listed.value.filter(({ Names }) => !(isPlacement && Names?.some(isOfBuild)));
+  for (const one of await Promise.all(own.map(({ Id }) => inspectContainer(context, Id)))) {
     if (!one.ok) return one;
     if (one.value !== null) found.push(one.value);
   }

@@ -75,7 +75,7 @@ function isAtLeast(version: string, [major, minor]: readonly [number, number]): 
 /** By Compose program. Only a yes is remembered, so an upgrade takes effect at once. */
 const capable = new WeakSet<object>();
 
-async function hasSubpaths(context: ComposeContext): Promise<boolean> {
+export async function hasSubpaths(context: ComposeContext): Promise<boolean> {
   if (capable.has(context.compose)) return true;
   const [engine, compose] = await Promise.all([
     readJson(context, { method: 'GET', path: '/version' }, z.object({ ApiVersion: z.string() })),

@@ -2,6 +2,7 @@ import { type Digest, digestJson, ok, refusal, refused } from '@idunn/kernel';
 import { PROJECT_ARTIFACTS } from '@idunn/release';
 import { ensureImages } from '../images/sealed.ts';
 import type { PrepareProject } from '../ports.ts';
+import { confinePreview } from '../preview/confine.ts';
 import { loadProject } from '../read/load.ts';
 import { withDigests } from './digests.ts';
 import { mountsInData } from './mounts.ts';
@@ -42,7 +43,9 @@ export const prepareProject: PrepareProject = async (context, release, placement
     if (inTree !== null) contents.set(path, digestJson([...(await trackedAt(tree, inTree))]));
   }
   const contentAt = (path: string): Digest | null => contents.get(below(placement.data, path) ?? '') ?? null;
-  const model = withDigests(rewritten, { variables, contentAt });
+  const confined = launch.isolated ? await confinePreview(context, launch, rewritten) : ok(rewritten);
+  if (!confined.ok) return confined;
+  const model = withDigests(confined.value, { variables, contentAt });
   const { release: digest } = release;
   return ok({
     target,

@@ -5,6 +5,7 @@ import { whyMountsUnshared } from '../overlap/mounts.ts';
 import { lateObstacle } from '../overlap/obstacles.ts';
 import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
 import { checkNoFilesMissed } from '../postgres/locate.ts';
+import { preparePreview, withRootAdvice } from '../preview/start.ts';
 import { seedVolumes } from '../watch/seed.ts';
 import { writeModel } from './compose-up.ts';
 import { ContainerFeed } from './feed.ts';
@@ -35,7 +36,8 @@ interface StartRequest {
 export async function startFollowing(context: ComposeContext, request: StartRequest): Promise<Outcome<StartedProject>> {
   const ended = new AbortController();
   try {
-    return await start(context, { ...request, signal: AbortSignal.any([request.signal, ended.signal]) });
+    const started = await start(context, { ...request, signal: AbortSignal.any([request.signal, ended.signal]) });
+    return started.ok || !request.project.launch.isolated ? started : refused(withRootAdvice(started.refusal));
   } catch (error) {
     // Containers change their files at any time, and a disk may be full.
     const reason = `The data of ${request.project.target} could not be prepared: ${messageOf(error)}.`;
@@ -72,7 +74,15 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
     spared,
   });
   if (!addresses.ok) return addresses;
+  const orders = project.launch.isolated ? await preparePreview(context, project, request.orders) : ok(request.orders);
+  if (!orders.ok) return orders;
   await writeModel(context, { ...project, model: withSuccessorLabel(guarded, spared) }, addresses.value);
   await savePreStopHooks(project, found.value);
-  return new Startup(context, { ...request, kept, spared: spared?.id, ledger: await readLedger(placement) }).run();
+  return new Startup(context, {
+    ...request,
+    orders: orders.value,
+    kept,
+    spared: spared?.id,
+    ledger: await readLedger(placement),
+  }).run();
 }

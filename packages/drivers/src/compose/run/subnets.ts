@@ -44,8 +44,9 @@ export function overlaps(subnet: string, others: readonly string[]): boolean {
 export function routedSubnets(table: string): readonly string[] {
   const numberOf = (hex = ''): number => Buffer.from(hex.padStart(8, '0'), 'hex').readUInt32LE();
   const rows = table.split('\n').map((row) => row.split(/\s+/));
-  return rows.flatMap(([, destination = '', , , , , , mask]) => {
-    if (!/^[0-9A-F]{8}$/i.test(destination)) return [];
+  return rows.flatMap(([device = '', destination = '', , , , , , mask]) => {
+    // The link to a preview's website leads into a network of the engine.
+    if (device.startsWith('idunn') || !/^[0-9A-F]{8}$/i.test(destination)) return [];
     const bits = numberOf(mask).toString(2).replaceAll('0', '').length;
     return bits < 8 ? [] : [`${textOf(numberOf(destination))}/${bits}`];
   });

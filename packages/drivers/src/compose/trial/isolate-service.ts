@@ -40,7 +40,7 @@ export interface ServiceIsolation {
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const entriesOf = (value: unknown): [string, unknown][] => Object.entries(Object(value));
-const picked = (value: unknown, keeps: (key: string) => boolean): Record<string, unknown> =>
+export const picked = (value: unknown, keeps: (key: string) => boolean): Record<string, unknown> =>
   Object.fromEntries(entriesOf(value).filter(([key]) => keeps(key)));
 const isEmpty = (value: unknown): boolean =>
   value === undefined || (typeof value === 'object' && entriesOf(value).length === 0);

@@ -24,7 +24,7 @@ export interface CopyIsolation {
 }
 
 /** On a merely internal network, a container still reaches the machine at the bridge's address. */
-const NO_WAY_OUT = {
+export const NO_WAY_OUT = {
   internal: true,
   driver_opts: { 'com.docker.network.bridge.inhibit_ipv4': 'true' },
 };

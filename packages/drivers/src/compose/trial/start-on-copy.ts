@@ -13,7 +13,7 @@ import { hasData } from './written.ts';
 /** A database first recovers, as after a power cut. */
 const START_MS = 300_000;
 
-export const startOnCopy: StartProjectOnCopy = (context, { health, data, ...release }, signal) =>
+export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRunning, ...release }, signal) =>
   onCopy(context, { target: release.target, data }, async (copy) => {
     const { target } = release;
     const failed = (because: string, lastLines: readonly string[] = []) => {
@@ -42,6 +42,7 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, ...rele
       };
       const tried = await yielding(copy, undefined, signal, async (stop) => {
         const started = await startIsolated(copy, start, stop);
+        if (started.ok) await whileRunning?.(project, stop);
         return ok(started.ok ? { ok: true as const, value: null } : started);
       });
       if (!tried.ok) return tried;

@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { LABEL, projectName } from '../names.ts';
+import { isOfBuild, LABEL, projectName } from '../names.ts';
 
 export type Engine = Pick<ComposeContext, 'engine' | 'fleet'>;
 
@@ -64,7 +64,7 @@ export async function liveContainers(context: Engine, target: string): Promise<O
   const found: InspectedContainer[] = [];
   for (const one of await Promise.all(listed.value.map(({ Id }) => inspect(context, Id)))) {
     if (!one.ok) return one;
-    if (one.value !== null) found.push(one.value);
+    if (one.value !== null && !isOfBuild(one.value.Name)) found.push(one.value);
   }
   return ok(found.toSorted((a, b) => serviceOf(a).localeCompare(serviceOf(b)) || numberOf(a) - numberOf(b)));
 }

@@ -6,6 +6,7 @@ import { packExactParts } from '../exact/pack-parts.ts';
 import { unpackExact } from '../exact/unpack.ts';
 import { neutraliseSqlite } from '../scrub/sqlite.ts';
 import { trimCopy } from '../scrub/trim-copy.ts';
+import { trimProject } from '../scrub/trim-project.ts';
 import { countUnpacked } from './counts.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
@@ -41,6 +42,9 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
       return ok('written');
     case 'trim':
       await trimCopy(orders);
+      return ok('written');
+    case 'trim-project':
+      await trimProject(orders);
       return ok('written');
     case 'plan-part':
       return ok(await planPart(orders));

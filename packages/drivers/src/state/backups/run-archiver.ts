@@ -4,6 +4,7 @@ import type { StateContract } from '@idunn/release';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';
+import type { ProjectTrimOrders } from '../scrub/trim-project.ts';
 import type { BackupCounts } from './counts.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
@@ -28,6 +29,7 @@ export type ArchiverOrders =
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
   | Readonly<{ kind: 'neutralise'; copy: string; state: StateContract; statements: NamedStatements }>
   | ({ readonly kind: 'trim' } & TrimOrders)
+  | ({ readonly kind: 'trim-project' } & ProjectTrimOrders)
   | ({ readonly kind: 'plan-part' } & PartsOrders)
   | ({ readonly kind: 'pack-part'; readonly copy: string; readonly name: string } & PartsOrders)
   | ({ readonly kind: 'find-changes' } & PartsOrders)
@@ -49,6 +51,7 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   count: BackupCounts;
   neutralise: 'written';
   trim: 'written';
+  'trim-project': 'written';
   'plan-part': 'changed' | 'unchanged' | 'none';
   'pack-part': 'written';
   'find-changes': 'changed' | 'none';
@@ -66,6 +69,7 @@ const FAILURES = {
   count: ['backup-unreadable', 'The backup could not be counted'],
   neutralise: ['scrub-failed', 'The scrub failed'],
   trim: ['scrub-failed', 'The copy could not be rewritten without its old rows'],
+  'trim-project': ['scrub-failed', 'The copy is not fit for a preview'],
   'plan-part': ['backup-failed', 'The files could not be compared with the last backup'],
   'pack-part': ['backup-failed', 'The backup could not be packed'],
   'find-changes': ['backup-failed', 'The files could not be compared with the last backup'],

@@ -3,18 +3,18 @@ import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { inLocalContainer, isServerKind, type Plan, type PreviewSettings } from '@idunn/release';
+import { inLocalContainer, isServerKind, type Plan, type PreviewSettings, type ProjectOrder } from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { placePrivate } from '../../system/files.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import { RESTING, restingRange } from '../../system/user/id-range.ts';
-import type { BackupManifest } from '../backups/manifest.ts';
+import type { BackupFacts, BackupManifest } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { stateOf } from '../backups/stores.ts';
 import type { MigrationDeps } from '../migration/deps.ts';
 import { serverFor } from '../store/stores.ts';
 
-const SCRUB_LIMIT_MS = 3_600_000;
+export const SCRUB_LIMIT_MS = 3_600_000;
 
 export interface ScrubRequest extends Pick<PreviewSettings, 'scrub' | 'neutralise' | 'uploads'> {
   /** A backup of the service whose live plan and release these are. */
@@ -22,6 +22,8 @@ export interface ScrubRequest extends Pick<PreviewSettings, 'scrub' | 'neutralis
   readonly plan: Plan;
   readonly release: Digest;
   readonly progress: (text: string) => void;
+  /** For a Compose project: the container in which `scrub` runs, if not the website's, and the preview's variables. */
+  readonly project?: Pick<PreviewSettings, 'container'> & Pick<ProjectOrder, 'environment' | 'secrets'>;
 }
 
 /** Makes a backup with the scrubbed data, and keeps that file until `use` has ended. */
@@ -81,13 +83,17 @@ async function scrubAndPack(deps: MigrationDeps, job: Job): Promise<Outcome<stri
   const trimmed = await runArchiver({ kind: 'trim', copy, state, keepsUploads: uploads, ...draft }, context);
   if (!trimmed.ok) return trimmed;
   if (dumpName !== undefined) await rename(dump, join(copy, dumpName));
-  // The findings name files, and the counts are those before the scrub.
-  const { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores } = manifest;
-  const about = { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores };
-  const [file, facts] = [join(work, 'scrubbed.tar.gz'), { ...about, reason: null, flaws: [] }];
+  const [file, facts] = [join(work, 'scrubbed.tar.gz'), scrubbedFacts(manifest)];
   await placePrivate(file, '');
   const packed = await runArchiver({ kind: 'pack', copy, file, facts }, context);
   return packed.ok ? ok(file) : packed;
+}
+
+/** Leaves out the findings, which name files, and the counts, which are those before the scrub. */
+export function scrubbedFacts(manifest: BackupManifest): BackupFacts {
+  const { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores } = manifest;
+  const about = { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores };
+  return { ...about, reason: null, flaws: [] };
 }
 
 /** Runs the statements and the command. A server's `dump` is then replaced by one of the scrubbed database. */

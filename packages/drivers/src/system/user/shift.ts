@@ -32,7 +32,12 @@ export function shiftOwner({ path, status }: Top, runs: RangeOwner): void {
  * takes the setuid bit from each file that changes its owner.
  */
 export async function shiftOwners(top: Top, runs: RangeOwner): Promise<void> {
-  const within = ownersWithin(runs);
+  await changeOwnersBelow(top, ownersWithin(runs));
+  shiftOwner(top, runs);
+}
+
+/** Gives each entry below a directory the owner that `within` chooses. Programs may change the tree meanwhile. */
+export async function changeOwnersBelow(top: Top, within: (owner: FileOwner) => FileOwner): Promise<void> {
   let entries = 0;
   const shiftAll = async (directory: Top, depth: number): Promise<void> => {
     for (const entry of entriesIn(directory)) {
@@ -55,5 +60,4 @@ export async function shiftOwners(top: Top, runs: RangeOwner): Promise<void> {
     }
   };
   await shiftAll(top, 1);
-  shiftOwner(top, runs);
 }

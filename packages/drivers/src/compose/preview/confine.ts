@@ -1,0 +1,82 @@
+// Gives a preview's containers their user, their limits and their closed network.
+import { availableParallelism, totalmem } from 'node:os';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { LaunchContract } from '@idunn/release';
+import type { FileOwner } from '../../system/files.ts';
+import type { ComposeModel, ModelService } from '../model.ts';
+import { itemsOf, tableOf } from '../read/grants/findings.ts';
+import type { WithEngine } from '../run/engine-api.ts';
+import { deployOf, mapValues, without } from '../run/services.ts';
+import { NO_WAY_OUT } from '../trial/isolate.ts';
+
+/** Processes and threads, of all containers together. */
+const PROCESS_LIMIT = 8_192;
+/** A tenth of the usual weight, as for any other preview. */
+const CPU_SHARES = 100;
+
+export interface PreviewConfinement {
+  /** `null` if the engine maps ids, so that each image can keep its own users. */
+  readonly user: FileOwner | null;
+  /** For each container. */
+  readonly memoryBytes: number;
+  readonly cores: number;
+}
+
+export async function previewUser(
+  { engine }: WithEngine,
+  { identity }: LaunchContract,
+): Promise<Outcome<PreviewConfinement['user']>> {
+  if (identity === undefined) throw new TypeError('a preview has its own user');
+  const security = await engine.knownSecurity();
+  if (!security.ok) return security;
+  return ok(security.value.remap === null ? { uid: identity.users[0].uid, gid: identity.group.gid } : null);
+}
+
+export async function confinePreview(
+  context: WithEngine,
+  launch: LaunchContract,
+  model: ComposeModel,
+): Promise<Outcome<ComposeModel>> {
+  const user = await previewUser(context, launch);
+  if (!user.ok) return user;
+  const memoryBytes = launch.limits.memoryBytes ?? Math.floor(totalmem() / 2);
+  const cores = Math.min(availableParallelism(), (launch.limits.cpuMillis ?? Infinity) / 1_000);
+  return ok(confinedModel(model, { user: user.value, memoryBytes, cores }));
+}
+
+/** Takes a model that has passed `withoutGrants`. Pure. */
+export function confinedModel(model: ComposeModel, { user, memoryBytes, cores }: PreviewConfinement): ComposeModel {
+  const processes = Math.floor(PROCESS_LIMIT / Object.keys(model.services).length);
+  const services = mapValues(model.services, (service): ModelService => {
+    const written = tableOf(tableOf(tableOf(service['deploy'])['resources'])['limits']);
+    const memory = lowest(memoryBytes, service['mem_limit'], written['memory']);
+    return {
+      ...service,
+      ...(user && asUser(service, user)),
+      deploy: without(deployOf(service), 'resources'),
+      mem_limit: memory,
+      memswap_limit: memory,
+      cpus: lowest(cores, service['cpus'], written['cpus']),
+      cpu_shares: CPU_SHARES,
+      pids_limit: lowest(processes, service['pids_limit'], written['pids']),
+    };
+  });
+  const networks = mapValues(model.networks, (network) => ({ ...network, ...NO_WAY_OUT, enable_ipv6: false }));
+  return { ...model, services, networks };
+}
+
+/** To Docker, a limit that is negative or that rounds to zero is none. */
+const lowest = (limit: number, ...written: readonly unknown[]): number =>
+  Math.min(limit, ...written.map(Number).filter((one) => one >= 0.01));
+
+function asUser({ post_start: hooks }: ModelService, { uid, gid }: FileOwner): ModelService {
+  const user = `${uid}:${gid}`;
+  return {
+    user,
+    cap_drop: ['ALL'],
+    // The kernel refuses to start a program that has this as a file capability, as Caddy does, unless it is allowed.
+    cap_add: ['NET_BIND_SERVICE'],
+    security_opt: ['no-new-privileges'],
+    ...(hooks !== undefined && { post_start: itemsOf(hooks).map((hook) => ({ ...tableOf(hook), user })) }),
+  };
+}

@@ -1,0 +1,81 @@
+// Pulls and builds a preview's images. Compose does neither, because it has root's logins and every image and cache.
+import { type Outcome, ok } from '@idunn/kernel';
+import { imageName } from '@idunn/kernel/dockerfile';
+import { type ComposeGrant, projectOf, stagesDirectory } from '@idunn/release';
+import type { Built } from '../../build/dockerfile/engine-build.ts';
+import { layerKey, layerOwner } from '../../build/dockerfile/layers.ts';
+import { pruneLayers } from '../../build/dockerfile/seal-image.ts';
+import type { StepContext } from '../../build/runner/confinement.ts';
+import { hold, type ProjectBuild } from '../images/build.ts';
+import { buildsOf, textAt } from '../images/builds.ts';
+import { type EngineImage, inspectImage } from '../images/engine.ts';
+import { entryOf, type ImageEntry, type ImageList } from '../images/list.ts';
+import { withDeclaredArgs } from '../images/stage.ts';
+import { unescaped } from '../model.ts';
+import { buildConfined, type PreviewBuild } from './build.ts';
+import { previewUser } from './confine.ts';
+import { noImage, obtainForPreview } from './pull.ts';
+import { withUserLayer } from './user-layer.ts';
+
+export async function makePreviewImages(
+  plain: ProjectBuild,
+  site: StepContext<ComposeGrant>,
+): Promise<Outcome<ImageList>> {
+  if (site.grant.preview === undefined || site.request.previewOf === undefined)
+    throw new TypeError('the build of a preview is confined');
+  const work: PreviewBuild = { ...plain, ...site.grant.preview, site };
+  const { context, target, loaded, tree, project } = work;
+  const stages = stagesDirectory(context.directories.cache);
+  const owner = layerOwner(stages, target);
+  // A removal looks for the layers of the targets that have a key.
+  await layerKey(stages, target);
+  const builds = buildsOf(loaded.model);
+  const images = new Map<string, ImageEntry>();
+  for (const [service, definition] of Object.entries(loaded.model.services)) {
+    if (builds.some(({ services }) => services.includes(service))) continue;
+    const name = textAt(definition, 'image') ?? '';
+    const parsed = imageName(name);
+    const base = parsed === null ? noImage(name) : await obtainForPreview(work, parsed, work.privateImages);
+    const image = base.ok ? await finish(work, base.value.pinned, [service], owner) : base;
+    if (!image.ok) return image;
+    images.set(service, entryOf(image.value, { name, pulledAs: null }));
+  }
+  const made: Built[] = [];
+  for (const build of builds) {
+    const isLone = projectOf(project.launch)?.dockerfile !== undefined;
+    const section = isLone ? await withDeclaredArgs(tree, build.section, loaded.variables) : build.section;
+    const built = await buildConfined(work, { ...build, section });
+    if (!built.ok) return built;
+    made.push(built.value);
+    const image = await finish(work, built.value.id, build.services, owner);
+    if (!image.ok) return image;
+    for (const service of build.services) images.set(service, entryOf(image.value, { name: null, pulledAs: null }));
+  }
+  await pruneLayers(context.engine, owner, made);
+  return ok(Object.fromEntries(images));
+}
+
+/** Returns the image that these services run, which the engine then holds for the preview. */
+async function finish(
+  work: PreviewBuild,
+  reference: string,
+  services: readonly string[],
+  owner: string,
+): Promise<Outcome<EngineImage>> {
+  const [user, image] = await Promise.all([previewUser(work.context, work.project.launch), find(work, reference)]);
+  if (!user.ok) return user;
+  if (!image.ok) return image;
+  if (user.value === null) return hold(work, image.value);
+  const mounts = services.flatMap((service) => work.loaded.model.services[service]?.volumes ?? []);
+  const volumes = mounts.filter(({ type }) => type === 'volume').map(({ target }) => unescaped(target));
+  work.line(`preparing ${services.join(' and ')} to run without root`);
+  const name = await withUserLayer(work, image.value, { user: user.value, volumes, owner });
+  const opened = name.ok ? await find(work, name.value) : name;
+  return opened.ok ? hold(work, opened.value) : opened;
+}
+
+async function find({ context }: PreviewBuild, reference: string): Promise<Outcome<EngineImage>> {
+  const found = await inspectImage(context.engine, reference);
+  if (!found.ok) return found;
+  return found.value === null ? noImage(reference) : ok(found.value);
+}

@@ -1,0 +1,76 @@
+// I11: takes out of a branch's model whatever would need a grant. Only listed keys stay. Pure.
+import { resolve } from 'node:path';
+import { type ComposeModel, escaped, type ModelFile, type ModelMount, type ModelService, unescaped } from '../model.ts';
+import { placeOfPath } from '../names.ts';
+import { pathFindings } from '../read/grants/findings.ts';
+import { countOf, deployOf, mapValues, without } from '../run/services.ts';
+import { bound, deviceOf, type Resource } from '../run/storage.ts';
+import { isolateService, picked } from '../trial/isolate-service.ts';
+
+/** The judge asks every project for this one. A preview's containers still do not run as the machine's root. */
+export const PREVIEW_GRANTS: readonly string[] = ['root'];
+
+const OF_BUILD = ['context', 'dockerfile', 'dockerfile_inline', 'target', 'args', 'tags', 'additional_contexts'];
+/** A copy keeps these. With them, a branch could get ahead of production, or delay its own removal. */
+const UNFAIR = 'cpu_period cpu_quota cpuset group_add mem_swappiness stop_grace_period sysctls ulimits'.split(' ');
+
+type Files = Readonly<Record<'secrets' | 'configs', Record<string, ModelFile>>>;
+
+const isOfMachine = (path: string): boolean => placeOfPath(resolve('/', path)).kind === 'host';
+
+export function withoutGrants(written: ComposeModel): ComposeModel {
+  const files = { secrets: ownFiles(written.secrets), configs: ownFiles(written.configs) };
+  const services = Object.entries(written.services).filter(([, service]) => service['provider'] === undefined);
+  return {
+    name: written.name,
+    services: mapValues(Object.fromEntries(services), (service) => ownService(service, files)),
+    // Each network takes a subnet, of which production must still find one.
+    networks: { default: {} },
+    volumes: mapValues(written.volumes, ownVolume),
+    ...files,
+  };
+}
+
+function ownService(service: ModelService, files: Files): ModelService {
+  const isolated = isolateService(service, { labels: {}, hasNetwork: false, hostNetwork: null });
+  const aliases = Object.values(isolated.networks ?? {}).flatMap((options) => options?.aliases ?? []);
+  const uses = (section: keyof Files): readonly object[] =>
+    ((service[section] ?? []) as readonly { source: string }[]).filter(({ source }) =>
+      Object.hasOwn(files[section], source),
+    );
+  const policy = picked(deployOf(service), (key) => key === 'restart_policy');
+  return {
+    ...without(isolated, ...UNFAIR, 'scale'),
+    ...(isolated.networks && { networks: { default: { aliases: [...new Set(aliases)] } } }),
+    ...(service.container_name && { container_name: service.container_name }),
+    ...(service.build && { build: picked(service.build, (key) => OF_BUILD.includes(key)) }),
+    deploy: { ...deployOf(isolated), ...policy, replicas: Math.min(1, countOf(service)) },
+    volumes: (service.volumes ?? []).flatMap(ownMount),
+    secrets: uses('secrets'),
+    configs: uses('configs'),
+  };
+}
+
+/** A mount of the type `image` could show any image of the engine, so it is left out too. */
+function ownMount(mount: ModelMount): readonly ModelMount[] {
+  const { type, source = '', target, read_only: isReadOnly = false } = mount;
+  if (type === 'volume' || type === 'tmpfs') return [mount];
+  if (type !== 'bind') return [];
+  if (!isOfMachine(unescaped(source))) return [{ type, source, target, read_only: isReadOnly }];
+  const holdsData = pathFindings(source, '', !isReadOnly, () => 'untracked').some((one) => 'unprotected' in one);
+  // The preview gets an empty volume for a directory. It must not look at the machine, so the name has to tell.
+  return holdsData && !/[^/]\.\w{2,}$/.test(target) ? [{ type: 'volume', target }] : [];
+}
+
+function ownVolume(volume: Resource): Resource {
+  const device = deviceOf(volume);
+  return device === null || isOfMachine(device) ? {} : bound(escaped(device));
+}
+
+function ownFiles(files: ComposeModel['secrets'] = {}): Record<string, ModelFile> {
+  const own = Object.entries(files).filter(
+    ([, { external, file }]) => !external && (file === undefined || !isOfMachine(unescaped(file))),
+  );
+  const isSource = (key: string): boolean => ['file', 'environment', 'content'].includes(key);
+  return mapValues(Object.fromEntries(own), (file) => picked(file, isSource));
+}

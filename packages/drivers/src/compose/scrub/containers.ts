@@ -1,0 +1,70 @@
+// The containers of a copy while it is scrubbed or loaded. Each function throws with the reason of a failure.
+import { pause } from '@idunn/kernel';
+import type { ComposeContext } from '../context.ts';
+import { orThrow } from '../data/base-backup.ts';
+import type { RunnableProject } from '../ports.ts';
+import { type RunInContainer, runIn } from '../postgres/containers.ts';
+import { containersOf, lastLines, type ProjectContainer } from '../run/engine-api.ts';
+import { listensOutward } from '../run/listeners.ts';
+import { removeContainers, stopContainer } from '../run/stop.ts';
+import { type CopiedServer, runSql } from './servers.ts';
+
+/** A server first recovers, or creates its files. */
+const SERVER_WAIT = { limitMs: 300_000, lookMs: 250 } as const;
+const STOP_MS = 60_000;
+const QUOTED_LINES = 3;
+
+export interface RunningCopy {
+  readonly context: ComposeContext;
+  readonly project: RunnableProject;
+  readonly signal: AbortSignal;
+}
+
+async function running({ context, project }: RunningCopy, service: string): Promise<ProjectContainer> {
+  const found = orThrow(await containersOf(context, project.placement.name)).find((one) => one.service === service);
+  if (found?.isRunning) return found;
+  if (project.model.services[service] === undefined) throw new Error(`production has no container ${service}`);
+  if (found === undefined)
+    throw new Error(
+      `${service} was left out of the copy, as when memory is short. Name it in the website’s depends_on`,
+    );
+  const lines = await lastLines(context, found, QUOTED_LINES, project.redact);
+  throw new Error([`${service} has ended on the copy`, ...lines].join('\n  | '));
+}
+
+export const inside =
+  (copy: RunningCopy, service: string): RunInContainer =>
+  async (argv, options = {}) =>
+    runIn(copy.context, (await running(copy, service)).id, argv, options, copy.signal);
+
+/** While an image's init scripts run, its server answers on its socket, but does not listen in the network yet. */
+export async function untilAnswering(copy: RunningCopy, server: CopiedServer): Promise<void> {
+  const [{ clock, timers }, { service }] = [copy.context, server];
+  let failure: unknown = new Error(`${service} does not listen on the copy`);
+  for (const untilMs = clock.monotonicMs() + SERVER_WAIT.limitMs; clock.monotonicMs() < untilMs; ) {
+    copy.signal.throwIfAborted();
+    if (await listensOutward((await running(copy, service)).pid)) {
+      try {
+        await runSql(inside(copy, service), server, 'SELECT 1');
+        return;
+      } catch (error) {
+        failure = error;
+      }
+    }
+    await pause(timers, SERVER_WAIT.lookMs, copy.signal);
+  }
+  throw failure;
+}
+
+/** Stops the containers in good order, so that their files hold all that they have written. */
+export async function stopAll({ context, project }: RunningCopy): Promise<void> {
+  const all = orThrow(await containersOf(context, project.placement.name));
+  await Promise.all(all.map(async (container) => orThrow(await stopContainer(context, container, STOP_MS))));
+}
+
+/** A program that ends in good order may write back what it had read before the scrub. */
+export async function killExcept({ context, project }: RunningCopy, services: readonly string[]): Promise<void> {
+  const all = orThrow(await containersOf(context, project.placement.name));
+  const others = all.filter(({ service }) => !services.includes(service));
+  orThrow(await removeContainers(context, project.placement, others, 0));
+}
