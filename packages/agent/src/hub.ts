@@ -6,6 +6,8 @@ import { type DialHub, dialHub, type Greeting, joinHub } from '@idunn/machine';
 import { type AgentEnrolment, type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 
 const CARDS_LIMIT = 32;
+/** Docker's interfaces change at each boot, and many of them would push the machine's own past the limit. */
+const OF_DOCKER = /^(?:docker0|br-[0-9a-f]{12}|veth[0-9a-f]{7})$/;
 /** A machine that has only joined runs nothing yet. Each later session reports the drivers' capabilities. */
 const NOTHING_YET = {
   reads: [],
@@ -14,7 +16,8 @@ const NOTHING_YET = {
 
 export function greetingOf(home: AgentHome, drivers: Pick<Greeting, 'reads' | 'capabilities'>): Greeting {
   const { version, system, clock } = home;
-  const addresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ mac }) => mac));
+  const own = Object.entries(networkInterfaces()).filter(([name]) => !OF_DOCKER.test(name));
+  const addresses = own.flatMap(([, all = []]) => all.map(({ mac }) => mac));
   const cards = [...new Set(addresses)].filter((mac) => /[^0:]/.test(mac)).toSorted();
   const facts = { version, platform: system.platform, system: system.describe(), bootId: clock.bootId };
   return { ...facts, cards: cards.slice(0, CARDS_LIMIT), ...drivers };
