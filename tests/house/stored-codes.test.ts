@@ -22,6 +22,7 @@ const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {
   'container-unknown': 'needs compose; for another service, only the answer to exec has it',
   'isolation-unavailable': 'needs preview_of',
   'scrub-failed': 'needs previews.data',
+  'update-not-tried': 'needs compose',
   'mysql-busy': 'needs state.mysql',
   'mysql-copy-failed': 'needs state.mysql',
   'mysql-programs-missing': 'needs state.mysql',

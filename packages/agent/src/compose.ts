@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { checkReadable, type Keyring } from '@idunn/drivers';
-import { type HostOptions, type LinuxDrivers, openHost } from '@idunn/host';
+import { type HostOptions, type LinuxDrivers, openHost, secretsOfProjects } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
 import {
@@ -17,7 +17,7 @@ import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';
 import { logPages } from './log-pages.ts';
 import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
-import { projectPorts, secretsOfProjects } from './projects.ts';
+import { projectPorts } from './projects.ts';
 import { receiveSecrets } from './secrets.ts';
 import { frozenSource } from './source.ts';
 import { createTransfers } from './transfers.ts';

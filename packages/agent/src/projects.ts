@@ -1,7 +1,7 @@
 // What an agent adds to the host's Compose projects.
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type DriverTrial, lastKeptValues } from '@idunn/drivers';
+import type { DriverTrial } from '@idunn/drivers';
 import type { PortableHost } from '@idunn/host';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
@@ -73,22 +73,4 @@ export function projectPorts(
       writes: async (target) => (containers.has(target) ? containers.writes(target) : []),
     },
   };
-}
-
-/**
- * The secrets of the projects that run or start, by target. A new agent needs them without a call from the daemon: it
- * finishes their starts, and redacts their logs.
- */
-export async function secretsOfProjects(
-  { directories }: AgentHome,
-  { workload, containers }: PortableHost,
-): Promise<ReadonlyMap<string, Map<string, Buffer>>> {
-  const launched = await workload.launched?.();
-  const launches = launched?.kind === 'seen' ? launched.value.filter(({ target }) => containers.has(target)) : [];
-  const secrets = new Map<string, Map<string, Buffer>>();
-  for (const [target, own] of Map.groupBy(launches, (one) => one.target)) {
-    const activations = own.map(({ activation }) => activation);
-    secrets.set(target, await lastKeptValues(directories.runtime, activations));
-  }
-  return secrets;
 }

@@ -9,6 +9,7 @@ export type * from './host.ts';
 export type { HostKeys } from './keys/keys.ts';
 export { openHost } from './open-host.ts';
 export type * from './options.ts';
+export { secretsOfProjects } from './projects/secrets.ts';
 export { createTraffic, type RegionTraffic } from './region/traffic.ts';
 export { architecturesOf } from './release/architecture.ts';
 export { draftFacts } from './release/release.ts';

@@ -1,5 +1,6 @@
 import { addProject, composeFleet } from '../../../tests/e2e/lib/compose-project.ts';
 import { until } from '../../../tests/e2e/lib/until.ts';
+import { startWitness } from '../compose/witness.ts';
 import { Load, type LoadReport } from '../load.ts';
 import { claim, spread } from '../proof.ts';
 import { startKamal } from './kamal.ts';
@@ -32,6 +33,7 @@ const longestWaits = (reports: readonly LoadReport[]) => spread(reports.map((one
 export const part: Part = {
   images: ['postgres:18'],
   async run(scope, run) {
+    const { freezes } = await startWitness(scope);
     const fleet = await composeFleet(scope);
     await fleet.daemon();
     const shop = await addProject(fleet, 'shop', slowShop(0));
@@ -62,8 +64,10 @@ export const part: Part = {
       failed: ofIdunn.flatMap(({ failures, strays }) => [...failures, ...strays]).length,
       longestWaitMs: longestWaits(ofIdunn).max,
       medianLongestWaitMs: longestWaits(ofIdunn).p50,
+      freezeMs: spread(freezes.map(({ ms }) => ms)),
       kamalDeployments: ofKamal.length,
       kamalLongestWaitMs: kamal === null ? null : longestWaits(ofKamal).max,
+      kamalMedianLongestWaitMs: kamal === null ? null : longestWaits(ofKamal).p50,
     };
     return {
       figures,

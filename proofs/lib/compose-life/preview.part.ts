@@ -30,7 +30,7 @@ export const part: Part = {
     const [after, page] = [await shop.containers(), await (await fetch(await shop.url())).text()];
     const isUnchanged = page === 'main' && before['web']?.id === after['web']?.id;
     return {
-      figures: { probes: probes.count, reached: reached.length, reached_by_control: control.length },
+      figures: { probes: probes.count, reached: reached.length, reachedByControl: control.length },
       claims: [
         claim('the preview serves', served === '200 greedy'),
         ...refusals,

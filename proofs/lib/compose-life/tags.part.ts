@@ -36,7 +36,10 @@ require('http').createServer(async (request, response) => {
   response.writeHead(201).end(record);
 }).listen(80);`;
 
-const BROKEN = `require('fs').writeFileSync('/data/records', ''); console.error('Error: the records are gone'); process.exit(1);`;
+const BROKEN = `
+require('fs').writeFileSync('/data/records', '');
+console.error('Error: the records are gone');
+process.exit(1);`;
 const UPDATE_MS = 180_000;
 
 async function publish(program: string): Promise<void> {

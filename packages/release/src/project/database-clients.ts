@@ -47,8 +47,10 @@ fi
 if [ "$mode" = read ]; then set -- --init-command='SET SESSION TRANSACTION READ ONLY' "$@"; fi
 exec "$(command -v mariadb || echo mysql)" \${database:+"--database=$database"} "$@"`;
 
+const SCRIPTS = { postgres: POSTGRES, mysql: MYSQL };
+
 export const clientCommand = (
-  kind: 'postgres' | 'mysql',
+  kind: keyof typeof SCRIPTS,
   mode: 'read' | 'write' | 'dump',
   args: readonly string[],
-): readonly string[] => ['sh', '-ec', kind === 'postgres' ? POSTGRES : MYSQL, 'sh', mode, ...args];
+): readonly string[] => ['sh', '-ec', SCRIPTS[kind], 'sh', mode, ...args];

@@ -19,6 +19,8 @@ export interface ServerContainer {
 
 /** The name of both the user and the database. */
 const APP = 'app';
+/** Every other kind has an official image of its name. */
+const REPOSITORIES: Partial<Record<ServerProduct, string>> = { valkey: 'valkey/valkey' };
 
 /** The project's variable that holds a server's password. */
 export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpperCase()}_PASSWORD`;
@@ -27,14 +29,13 @@ export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpp
 export function serverContainer(server: ProjectServer, password: string, inUrl: string): ServerContainer {
   const { kind, version, variables } = server;
   const { store, port } = SERVERS[kind];
-  const { path, check, ...settings } = settingsOf(server, password);
+  const { scheme, path, check, ...settings } = SETTINGS[kind](password, version);
   const [user, database] = store === null ? ['default', '0'] : [APP, APP];
-  const scheme = store === 'postgres' ? 'postgresql' : (store ?? 'redis');
   const url = `${scheme}://${store === null ? '' : user}:${inUrl}@${kind}:${port}/${database}`;
   const login = { url, host: kind, port: String(port), user, password, database };
   return {
     service: {
-      image: `${kind === 'valkey' ? 'valkey/valkey' : kind}:${version}`,
+      image: `${REPOSITORIES[kind] ?? kind}:${version}`,
       restart: 'unless-stopped',
       ...settings,
       healthcheck: { test: ['CMD-SHELL', check], start_period: '5m0s' },
@@ -44,38 +45,41 @@ export function serverContainer(server: ProjectServer, password: string, inUrl: 
   };
 }
 
-type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> & Record<'path' | 'check', string>;
+type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> &
+  Record<'scheme' | 'path' | 'check', string>;
 
 /** The checks use TCP, on which a server does not listen while it creates its database. */
-function settingsOf({ kind, version }: ProjectServer, password: string): Settings {
-  switch (kind) {
-    case 'postgres':
-      return {
-        path: Number.parseInt(version, 10) < 18 ? '/var/lib/postgresql/data' : '/var/lib/postgresql',
-        check: `pg_isready -h 127.0.0.1 -U ${APP}`,
-        environment: { POSTGRES_USER: APP, POSTGRES_PASSWORD: password },
-      };
-    case 'mysql':
-    case 'mariadb':
-      return {
-        path: '/var/lib/mysql',
-        check: `${kind === 'mysql' ? 'mysqladmin' : 'mariadb-admin'} ping -h 127.0.0.1`,
-        environment: {
-          MYSQL_DATABASE: APP,
-          MYSQL_USER: APP,
-          MYSQL_PASSWORD: password,
-          MYSQL_ROOT_PASSWORD: password,
-          ...(kind === 'mariadb' && { MARIADB_AUTO_UPGRADE: '1' }),
-        },
-      };
-    case 'redis':
-    case 'valkey':
-      return {
-        path: '/data',
-        check: `${kind}-cli ping | grep -q PONG`,
-        // A backup holds only what is on the disk.
-        command: [`${kind}-server`, '--appendonly', 'yes', '--requirepass', password],
-        environment: { REDISCLI_AUTH: password },
-      };
-  }
-}
+const SETTINGS: Readonly<Record<ServerProduct, (password: string, version: string) => Settings>> = {
+  postgres: (password, version) => ({
+    scheme: 'postgresql',
+    path: Number.parseInt(version, 10) < 18 ? '/var/lib/postgresql/data' : '/var/lib/postgresql',
+    check: `pg_isready -h 127.0.0.1 -U ${APP}`,
+    environment: { POSTGRES_USER: APP, POSTGRES_PASSWORD: password },
+  }),
+  mysql: (password) => likeMysql('mysqladmin', password, {}),
+  mariadb: (password) => likeMysql('mariadb-admin', password, { MARIADB_AUTO_UPGRADE: '1' }),
+  redis: (password) => likeRedis('redis', password),
+  valkey: (password) => likeRedis('valkey', password),
+};
+
+const likeMysql = (admin: string, password: string, more: Settings['environment']): Settings => ({
+  scheme: 'mysql',
+  path: '/var/lib/mysql',
+  check: `${admin} ping -h 127.0.0.1`,
+  environment: {
+    MYSQL_DATABASE: APP,
+    MYSQL_USER: APP,
+    MYSQL_PASSWORD: password,
+    MYSQL_ROOT_PASSWORD: password,
+    ...more,
+  },
+});
+
+const likeRedis = (program: string, password: string): Settings => ({
+  scheme: 'redis',
+  path: '/data',
+  check: `${program}-cli ping | grep -q PONG`,
+  // A backup holds only what is on the disk.
+  command: [`${program}-server`, '--appendonly', 'yes', '--requirepass', password],
+  environment: { REDISCLI_AUTH: password },
+});

@@ -15,11 +15,17 @@ import { mountsInData } from '../run/mounts.ts';
 import { walk } from '../run/pinned.ts';
 import { withDependencies } from '../trial/services.ts';
 
+/** Prints the statements that make each role which the new server lacks. Such a role gets no login. */
+const ROLES = `SELECT format('DO $$BEGIN CREATE ROLE %I; EXCEPTION WHEN duplicate_object THEN NULL; END$$;', rolname)
+  FROM pg_roles WHERE rolname !~ '^pg_'`;
+
 const CLIENTS = {
   postgres: {
     // A terse error quotes no row.
     query: ['--no-psqlrc', '--quiet', '--no-align', '--tuples-only', '--set=VERBOSITY=terse'],
     databases: 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate',
+    execute: '-c',
+    roles: ROLES,
     variable: 'POSTGRES_DB',
     dump: ['--create', '--clean', '--if-exists', '--no-subscriptions'],
     // A dump drops its database first, so the load must connect to another.
@@ -29,15 +35,13 @@ const CLIENTS = {
     query: ['--batch', '--skip-column-names'],
     databases: `SELECT schema_name FROM information_schema.schemata
       WHERE schema_name NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')`,
+    execute: '-e',
+    roles: null,
     variable: 'MARIADB_DATABASE',
     dump: ['--databases', '--add-drop-database'],
     neutral: 'information_schema',
   },
 } as const;
-
-/** Prints the statements that make each role which the new server lacks. Such a role gets no login. */
-const ROLES = `SELECT format('DO $$BEGIN CREATE ROLE %I; EXCEPTION WHEN duplicate_object THEN NULL; END$$;', rolname)
-  FROM pg_roles WHERE rolname !~ '^pg_'`;
 
 const LOADED = 'idunn-loaded';
 /** These lines differ between two dumps of the same rows. */
@@ -73,7 +77,7 @@ export async function findServers(context: ComposeContext, project: RunnableProj
 
 /** Runs SQL in the server's own database, and returns its rows. */
 export function runSql(run: RunInContainer, { kind }: CopiedServer, sql: string): Promise<string> {
-  return run(clientCommand(kind, 'write', [...CLIENTS[kind].query, kind === 'postgres' ? '-c' : '-e', sql]));
+  return run(clientCommand(kind, 'write', [...CLIENTS[kind].query, CLIENTS[kind].execute, sql]));
 }
 
 export async function dumpServer(run: RunInContainer, server: CopiedServer, directory: string): Promise<ServerDump> {
@@ -88,7 +92,7 @@ export async function dumpServer(run: RunInContainer, server: CopiedServer, dire
     });
     databases.push({ title: `the database ${name} of ${service}`, file, digest: await digestOfDump(file) });
   }
-  return { ...server, databases, roles: kind === 'postgres' ? await runSql(run, server, ROLES) : '' };
+  return { ...server, databases, roles: client.roles === null ? '' : await runSql(run, server, client.roles) };
 }
 
 export async function loadServer(run: RunInContainer, dump: ServerDump): Promise<void> {

@@ -1,6 +1,6 @@
 // Runs in the archiver, on a private copy of a Compose project's data that no container has mounted.
 import { isUtf8 } from 'node:buffer';
-import { lstatSync, readdirSync, rmSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
@@ -39,7 +39,7 @@ async function trimDirectory(orders: ProjectTrimOrders, directory: string): Prom
   const place = join(orders.data, directory);
   // Nothing below could address such a name, so its file would stay unseen.
   for (const name of readdirSync(place, 'buffer').filter((one) => !isUtf8(one)))
-    rmSync(Buffer.concat([Buffer.from(`${place}/`), name]), { recursive: true });
+    await removeTree(Buffer.concat([Buffer.from(`${place}/`), name]));
   // In this order, a database is rewritten before its log would be deleted.
   const names = readdirSync(place).toSorted();
   const isMounted = orders.mounts.some((mount) => isWithin(mount, directory));
