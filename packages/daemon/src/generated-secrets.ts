@@ -1,4 +1,4 @@
-import { createHmac, randomBytes, randomInt } from 'node:crypto';
+import { createHmac, randomInt } from 'node:crypto';
 import { type Outcome, ok } from '@idunn/kernel';
 import { type GeneratedForm, generatedFormOf, type SecretGrant } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
@@ -33,7 +33,7 @@ export async function generateSecrets(
     const binding = fleet.last.fleet.bindings.get(owner)?.binding;
     const forms = [...names].map((name) => ({ name, form: (binding?.compose && generatedFormOf(name)) ?? USUAL_FORM }));
     const values = forms.flatMap(({ name, form }) =>
-      form.kind === 'token' ? [] : { name, bytes: Buffer.from(randomValue(form)) },
+      form.kind === 'token' ? [] : { name, bytes: Buffer.from(valueInForm(form, (limit) => randomInt(limit))) },
     );
     const added = values.length === 0 ? ok(null) : await secrets.add(owner, values, IDUNN);
     if (!added.ok) return added;
@@ -51,14 +51,18 @@ export async function generateSecrets(
   return ok(null);
 }
 
-/** A text begins with one character of each alphabet, so that it passes an app's rules for names and passwords. */
-function randomValue(form: Exclude<GeneratedForm, { kind: 'token' }>): string {
-  if (form.kind === 'bytes') return randomBytes(form.count).toString(form.encoding);
+/**
+ * `draw` returns a whole number below its limit. A text begins with one character of each alphabet, so that it passes
+ * an app's rules for names and passwords.
+ */
+export function valueInForm(form: Exclude<GeneratedForm, { kind: 'token' }>, draw: (limit: number) => number): string {
+  if (form.kind === 'bytes')
+    return Buffer.from(Array.from({ length: form.count }, () => draw(256))).toString(form.encoding);
   const alphabets = Array.from({ length: form.length }, (_, at) => form.alphabets[at] ?? form.alphabets.join(''));
-  return alphabets.map((alphabet) => alphabet.charAt(randomInt(alphabet.length))).join('');
+  return alphabets.map((alphabet) => alphabet.charAt(draw(alphabet.length))).join('');
 }
 
-function signedToken(role: string, key: Buffer, nowMs: number): string {
+export function signedToken(role: string, key: Buffer, nowMs: number): string {
   const iat = Math.floor(nowMs / 1_000);
   const parts = [
     { typ: 'JWT', alg: 'HS256' },

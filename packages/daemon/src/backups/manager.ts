@@ -12,7 +12,7 @@ import {
 import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases, snapshotNote } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { codeVersionOf, commitOfVersion, type Plan, type StateContract } from '@idunn/release';
+import { codeVersionOf, type Plan, type StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../fleet/apps.ts';
@@ -129,11 +129,11 @@ export class BackupKeeper {
   }
 
   /**
-   * The newest backup if it was taken under `commit`, and otherwise a new one. No schedule prunes that, so it replaces
-   * those that earlier previews took.
+   * The newest backup if it was taken under `version`, which is a commit with its images, and otherwise a new one.
+   * No schedule prunes that, so it replaces those that earlier previews took.
    */
   async forPreview(
-    { target, commit, by }: Readonly<{ target: string; commit: string; by: Requester }>,
+    { target, version, by }: Readonly<{ target: string; version: string; by: Requester }>,
     signal: AbortSignal,
     onTake: () => void,
   ): Promise<Outcome<BackupFile>> {
@@ -146,7 +146,7 @@ export class BackupKeeper {
     );
     // A project's snapshot shows the data before its deployment, and that of the first shows none.
     const isBefore = own[0]?.manifest.project !== undefined && own[0].manifest.kind === 'deployment';
-    if (own[0] && commitOfVersion(own[0].manifest.revision) === commit && !isBefore) return ok(own[0]);
+    if (own[0] && own[0].manifest.revision === version && !isBefore) return ok(own[0]);
     onTake();
     const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
     const taken = await this.#take(order, signal, settings, {

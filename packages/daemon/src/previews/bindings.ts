@@ -15,6 +15,7 @@ import { stringify } from 'smol-toml';
 import { followedVariables } from '../domains/host-variables.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { PreviewMember } from './record.ts';
+import { withoutCopiedAddresses } from './template.ts';
 import { previewVariables, type SecretSource, withoutCredentials } from './variables.ts';
 
 type Table = Readonly<Record<string, unknown>>;
@@ -76,7 +77,11 @@ export function previewBindings(order: PreviewOrder, fileOf: (target: string) =>
       parseBinding(`${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`, file);
     const first = parsed(table);
     if (!first.ok) return first;
-    const environment = unlessEmpty(followedVariables(from, first.value));
+    const followed = followedVariables(from, first.value);
+    const { compose, environment: copied } = first.value.binding;
+    const environment = unlessEmpty(
+      compose ? withoutCopiedAddresses(followed, copied, order.settings.environment) : followed,
+    );
     const bound = from === order.app ? parsed({ ...table, environment }) : first;
     if (!bound.ok) return bound;
     generated.push({ ...rest, member, bound: bound.value });

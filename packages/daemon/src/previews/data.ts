@@ -2,7 +2,7 @@
 
 import { lastServed, type Requester } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { PreviewSettings } from '@idunn/release';
+import { codeVersionOfPlan, type PreviewSettings } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
@@ -54,7 +54,8 @@ export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise
   const permitted = parts.engine.releases.permit(build);
   if (!permitted.ok) return permitted;
   const keeper = new BackupKeeper(context, drivers, parts.engine);
-  const backup = await keeper.forPreview({ target: from, commit, by }, signal, () => progress(`Backing up ${from}`));
+  const version = codeVersionOfPlan(plan);
+  const backup = await keeper.forPreview({ target: from, version, by }, signal, () => progress(`Backing up ${from}`));
   if (!backup.ok) return backup;
   const { file, manifest } = backup.value;
   progress(`Copying the data of ${from}, as of ${manifest.takenAt}`);

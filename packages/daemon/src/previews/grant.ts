@@ -22,9 +22,10 @@ import { addressOf } from './address.ts';
 import { type GeneratedBinding, previewBindings } from './bindings.ts';
 import type { PreviewDeps } from './deps.ts';
 import { bindingFileOf } from './members.ts';
-import { containerUrls, envFileStandIn } from './project.ts';
+import { containerUrls, envFileStandIn, storedText, templateValues } from './project.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
-import type { SecretSource } from './variables.ts';
+import { standInsInForm } from './template.ts';
+import { isUserName, type SecretSource } from './variables.ts';
 
 const PASSWORD = 'previews.password';
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
@@ -75,13 +76,18 @@ export async function grant(
     sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
   };
   const { bindings } = context.fleet.last.fleet;
+  const standIn = standInsInForm(
+    await templateValues(deps, app.binding, app.binding.environment),
+    await templateValues(deps, app.binding, settings.environment),
+    (text) => digest(salt, text),
+  );
   const order = {
     ...production,
     bindings,
     members: progress.members,
     source,
     route,
-    standIn: (text: string) => digest(salt, text),
+    standIn,
     containerUrls: await containerUrls(deps, app.binding),
   };
   const generated = previewBindings(order, (target) => bindingFileOf(deps, target));
@@ -101,7 +107,7 @@ export async function grant(
     const values = [];
     for (const [name, from] of Object.entries(secrets)) {
       const owner = (from.kind === 'shared' ? app : bindings.get(member.from ?? '')) ?? app;
-      const bytes = await valueOf(deps, owner, from, salt);
+      const bytes = await valueOf(deps, owner, from, standIn);
       if (!bytes.ok) return bytes;
       values.push({ name, bytes: bytes.value });
     }
@@ -123,14 +129,20 @@ export async function grant(
 
 const digest = (salt: string, value: string | Buffer): string => createHmac('sha256', salt).update(value).digest('hex');
 
-async function valueOf({ drivers }: PreviewDeps, { binding }: BindingDocument, from: SecretSource, salt: string) {
-  const secret = 'secret' in from ? sourceOf(binding, from.secret) : null;
-  // A stand-in is not worth a call of the operator's password manager.
-  const read = secret && (from.kind !== 'stand-in' || !('command' in secret)) ? await drivers.readSecret(secret) : null;
-  if (from.kind !== 'stand-in' && read !== null) return read;
-  const original = read?.ok ? read.value.toString() : 'text' in from ? from.text : from.secret;
-  const file = 'secret' in from && envFileStandIn(binding, from.secret, original, (one) => digest(salt, one));
-  const value = file || digest(salt, original);
+async function valueOf(
+  deps: PreviewDeps,
+  { binding }: BindingDocument,
+  from: SecretSource,
+  standIn: (value: string) => string,
+) {
+  if (from.kind !== 'stand-in') return deps.drivers.readSecret(sourceOf(binding, from.secret));
+  const stored = 'secret' in from ? await storedText(deps, binding, from.secret) : null;
+  const isName = 'secret' in from && isUserName(from.secret) && binding.secret[from.secret]?.generate === true;
+  // A copied database names its owner, so the preview needs the same user.
+  if (isName && binding.compose !== undefined && stored !== null) return ok(Buffer.from(stored));
+  const original = stored ?? ('text' in from ? from.text : from.secret);
+  const file = 'secret' in from && envFileStandIn(binding, from.secret, original, standIn);
+  const value = file || standIn(original);
   // Laravel accepts only a key of this form.
   return ok(
     Buffer.from(original.startsWith('base64:') ? `base64:${Buffer.from(value, 'hex').toString('base64')}` : value),

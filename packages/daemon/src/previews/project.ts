@@ -1,7 +1,7 @@
 // What the preview of a Compose project needs beyond that of any other service.
 import { lastServed } from '@idunn/authority';
 import { isPlainValue, readEnvFile } from '@idunn/init';
-import { type Binding, type PreviewSettings, projectOf, projectOrder, sourceOf } from '@idunn/release';
+import { type Binding, generatedFormOf, type PreviewSettings, projectOf, projectOrder, sourceOf } from '@idunn/release';
 import { readRecord, readServicePlan } from '../records.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { PreviewDeps } from './deps.ts';
@@ -19,15 +19,35 @@ export function isContainerUrl(text: string): boolean {
   return SERVER.test(text) && ADDRESS.test(address) && options.every((option) => USUAL_OPTION.test(option));
 }
 
+/** `null` if the secret has no value here. A stand-in is not worth a call of the operator's password manager. */
+export async function storedText({ drivers }: PreviewDeps, binding: Binding, name: string): Promise<string | null> {
+  const secret = sourceOf(binding, name);
+  const read = 'command' in secret ? null : await drivers.readSecret(secret);
+  return read?.ok ? read.value.toString() : null;
+}
+
+/** The values of those variables whose names ask for a generated form. A secret without a value counts as its name. */
+export async function templateValues(
+  deps: PreviewDeps,
+  binding: Binding,
+  variables: Binding['environment'],
+): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  for (const [name, bound] of Object.entries(variables)) {
+    if (binding.compose === undefined || generatedFormOf(name) === null) continue;
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    found.set(name, kind === 'secret' ? ((await storedText(deps, binding, value)) ?? value) : value);
+  }
+  return found;
+}
+
 /** The secrets that are such a URL, as texts. So the preview gets each with its own password, and not no value. */
-export async function containerUrls({ drivers }: PreviewDeps, binding: Binding): Promise<Binding['environment']> {
+export async function containerUrls(deps: PreviewDeps, binding: Binding): Promise<Binding['environment']> {
   const found: Binding['environment'] = {};
   for (const [name, bound] of Object.entries(binding.compose ? binding.environment : {})) {
     const setting = settingOf(bound);
-    const secret = setting?.kind === 'secret' ? sourceOf(binding, setting.value) : null;
-    const read = secret && !('command' in secret) ? await drivers.readSecret(secret) : null;
-    const text = read?.ok ? read.value.toString() : '';
-    if (isContainerUrl(text)) found[name] = { text, always: true };
+    const text = setting?.kind === 'secret' ? await storedText(deps, binding, setting.value) : null;
+    if (text !== null && isContainerUrl(text)) found[name] = { text, always: true };
   }
   return found;
 }

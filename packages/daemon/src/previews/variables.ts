@@ -1,6 +1,6 @@
 // Decides what a preview gets in place of each of production's variables.
 import { unescape as decoded } from 'node:querystring';
-import { type Binding, type BoundVariable, isAlwaysGiven, slotsOfVariable } from '@idunn/release';
+import { type Binding, type BoundVariable, generatedFormOf, isAlwaysGiven, slotsOfVariable } from '@idunn/release';
 import { settingOf } from '../variables/settings.ts';
 
 /** Where a secret of a preview gets its value. */
@@ -24,6 +24,9 @@ const KEY = /(?:SECRET|PASSWORD|PASSWD|PASS|TOKEN|KEY|KEY_BASE|SALT)$/i;
 const LOGIN = /(\w:\/\/(?:\{[^{}]*\}|[^\s/@:{])*:)([^\s/@{}]+)(?=@(\{|[^\s/:]*))/g;
 /** With a wrong key Rails does not start. Without one it starts, if it has a SECRET_KEY_BASE. */
 const RAILS_KEY = 'RAILS_MASTER_KEY';
+
+/** Whether a Coolify template asks for a user's name by this variable. */
+export const isUserName = (name: string): boolean => /^SERVICE_(?:LOWERCASE)?USER_/.test(name) && !KEY.test(name);
 
 /** A build's variable, without a key or the login of a URL. */
 export const withoutCredentials = (name: string, value: string): string =>
@@ -54,6 +57,8 @@ export function previewVariables(
     found.secrets[secret] = source;
     found.environment[name] = { secret, ...(always && { always }) };
   };
+  const isKey = (name: string): boolean =>
+    KEY.test(name) || (hasContainers && generatedFormOf(name) !== null && !isUserName(name));
   for (const [name, bound] of Object.entries({ ...variables, ...overrides })) {
     const { kind, value = '' } = settingOf(bound) ?? {};
     const always = isAlwaysGiven(bound);
@@ -67,7 +72,7 @@ export function previewVariables(
       if (kind === 'secret') give(name, { kind: 'shared', secret: value }, true);
       else found.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
     } else if (table?.server !== undefined || table?.generate === true) found.environment[name] = bound;
-    else if (KEY.test(name) && name !== RAILS_KEY && kind !== 'slots' && value !== '') {
+    else if (isKey(name) && name !== RAILS_KEY && kind !== 'slots' && value !== '') {
       give(name, { kind: 'stand-in', ...(kind === 'secret' ? { secret: value } : { text: value }) }, always);
       found.random.push(name);
     } else if (kind === 'secret' || name === RAILS_KEY || leadsOutside) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Plan } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import type { BuildChoices } from '../ports/release-port.ts';
-import { codeVersionOfPlan, withPinnedImages } from './pinned-images.ts';
+import { codeVersionOfPlan, withPinnedImages, withPinsOf } from './pinned-images.ts';
 
 function planned(served: Plan | null, choices: BuildChoices = {}, { image = 'wiki:1', commit = 'abc' } = {}): Plan {
   const manager = { driver: 'compose', services: [{ name: 'web', image }] };
@@ -27,4 +27,13 @@ test('a restore brings back its images and its code version, even under another 
   assert.equal(codeVersionOfPlan(planned(back, {}, { image: 'wiki:2' })), restored.version);
   assert.equal(projectOf(planned(back).launch)?.pinnedImages, undefined);
   assert.deepEqual(planned(updated, { restored }, { commit: 'def' }), planned(updated, {}, { commit: 'def' }));
+});
+
+test('a preview has production’s pins for as long as production has them', () => {
+  const preview = (production: Plan, served: Plan | null): Plan =>
+    withPinnedImages(withPinsOf({ ...first, previewOf: 'wiki' }, production), {}, served);
+  const pinned = preview(updated, preview(first, null));
+  assert.deepEqual(projectOf(pinned.launch)?.pinnedImages, { 'wiki:1': 'wiki@new' });
+  assert.equal(codeVersionOfPlan(pinned), codeVersionOfPlan(updated));
+  assert.equal(projectOf(preview(first, pinned).launch)?.pinnedImages, undefined);
 });

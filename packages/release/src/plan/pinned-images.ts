@@ -25,7 +25,9 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
   const pinnedImages = { ...(before && keptPins(before, project)), ...chosen };
   const stillFresh = served?.source.commit === commit ? (before?.freshPins ?? []) : [];
   const freshPins = [...new Set([...stillFresh, ...Object.keys(chosen)])];
-  const pinned = Object.keys(pinnedImages).length === 0 ? project : { ...project, pinnedImages, freshPins };
+  // A preview has only production's pins, so that each ends when production's does.
+  const hasOwnPins = plan.previewOf === undefined && Object.keys(pinnedImages).length > 0;
+  const pinned = hasOwnPins ? { ...project, pinnedImages, freshPins } : project;
 
   // Restored images keep the mark that they had, though they may not have been pinned then.
   const inherited = before !== null && sourcesOf(before) === sourcesOf(pinned) ? before.imagesMark : undefined;
@@ -34,6 +36,14 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
   const clearedBy = choices.clearCache ?? served?.cacheClearedBy?.split('+')[0] ?? '';
   const imagesMark = known ?? digestJson([sourcesOf(pinned), clearedBy]).slice(-MARK_DIGITS);
   return { ...plan, launch: { ...plan.launch, manager: { ...pinned, imagesMark } } };
+}
+
+/** A preview runs the images that production runs, for the tags that both name. The engine's tags may be older. */
+export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | undefined): P {
+  const project = projectOf(plan.launch);
+  const { pinnedImages, freshPins = [] } = projectOf(production?.launch) ?? {};
+  if (project === null || pinnedImages === undefined) return plan;
+  return { ...plan, launch: { ...plan.launch, manager: { ...project, pinnedImages, freshPins } } };
 }
 
 function byTag({ services }: Project, byService: Pins): Pins {

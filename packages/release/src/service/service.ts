@@ -13,6 +13,7 @@ import { planDigest, servicePlan } from '../plan/compile.ts';
 import { forTrial } from '../plan/for-trial.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkPlanForAgent } from '../plan/other-machine.ts';
+import { withPinsOf } from '../plan/pinned-images.ts';
 import { explicitWaits } from '../plan/waits.ts';
 import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
@@ -133,7 +134,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const unstaged = checkStages(compiled.value, bound, policy.value);
     if (unstaged.length > 0) return refusedFaults(unstaged);
     const served = (await ports.served(target))?.plan ?? null;
-    const chosen = withChoices(compiled.value, bound.binding, choices, served);
+    const { previewOf } = compiled.value;
+    const production = previewOf === undefined ? null : await ports.served(previewOf);
+    const chosen = withChoices(withPinsOf(compiled.value, production?.plan), bound.binding, choices, served);
     if (!chosen.ok) return chosen;
     // A package's trust was already checked when it was resolved.
     const isOwn = policy.value !== null && chosen.value.package === undefined;

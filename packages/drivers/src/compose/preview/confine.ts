@@ -6,7 +6,7 @@ import type { FileOwner } from '../../system/files.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { itemsOf, tableOf } from '../read/grants/findings.ts';
 import type { WithEngine } from '../run/engine-api.ts';
-import { deployOf, mapValues, without } from '../run/services.ts';
+import { countOf, deployOf, mapValues, without } from '../run/services.ts';
 import { NO_WAY_OUT } from '../trial/isolate.ts';
 
 /** Processes and threads, of all containers together. */
@@ -17,8 +17,9 @@ const CPU_SHARES = 100;
 export interface PreviewConfinement {
   /** `null` if the engine maps ids, so that each image can keep its own users. */
   readonly user: FileOwner | null;
-  /** For each container. */
+  /** For all containers together. */
   readonly memoryBytes: number;
+  /** For each container. */
   readonly cores: number;
 }
 
@@ -47,9 +48,10 @@ export async function confinePreview(
 /** Takes a model that has passed `withoutGrants`. Pure. */
 export function confinedModel(model: ComposeModel, { user, memoryBytes, cores }: PreviewConfinement): ComposeModel {
   const processes = Math.floor(PROCESS_LIMIT / Object.keys(model.services).length);
+  const share = memoryShare(model, memoryBytes);
   const services = mapValues(model.services, (service): ModelService => {
-    const written = tableOf(tableOf(tableOf(service['deploy'])['resources'])['limits']);
-    const memory = lowest(memoryBytes, service['mem_limit'], written['memory']);
+    const written = limitsOf(service);
+    const memory = memoryOf(service, share);
     return {
       ...service,
       ...(user && asUser(service, user)),
@@ -64,6 +66,25 @@ export function confinedModel(model: ComposeModel, { user, memoryBytes, cores }:
   const networks = mapValues(model.networks, (network) => ({ ...network, ...NO_WAY_OUT, enable_ipv6: false }));
   return { ...model, services, networks };
 }
+
+/** The containers share the memory equally. One with a lower limit of its own leaves the rest to the others. */
+function memoryShare({ services }: ComposeModel, total: number): number {
+  const started = Object.values(services).filter((service) => countOf(service) > 0);
+  const limits = started.map((service) => memoryOf(service, total)).toSorted((one, other) => one - other);
+  let left = total;
+  for (const [at, limit] of limits.entries()) {
+    const share = Math.max(1, Math.floor(left / (limits.length - at)));
+    if (limit > share) return share;
+    left -= limit;
+  }
+  return total;
+}
+
+const limitsOf = (service: ModelService): Readonly<Record<string, unknown>> =>
+  tableOf(tableOf(tableOf(service['deploy'])['resources'])['limits']);
+
+const memoryOf = (service: ModelService, limit: number): number =>
+  lowest(limit, service['mem_limit'], limitsOf(service)['memory']);
 
 /** To Docker, a limit that is negative or that rounds to zero is none. */
 const lowest = (limit: number, ...written: readonly unknown[]): number =>

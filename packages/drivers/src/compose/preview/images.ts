@@ -10,6 +10,7 @@ import { hold, type ProjectBuild } from '../images/build.ts';
 import { buildsOf, textAt } from '../images/builds.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';
 import { entryOf, type ImageEntry, type ImageList } from '../images/list.ts';
+import { imageSource } from '../images/source.ts';
 import { withDeclaredArgs } from '../images/stage.ts';
 import { unescaped } from '../model.ts';
 import { buildConfined, type PreviewBuild } from './build.ts';
@@ -34,7 +35,8 @@ export async function makePreviewImages(
   for (const [service, definition] of Object.entries(loaded.model.services)) {
     if (builds.some(({ services }) => services.includes(service))) continue;
     const name = textAt(definition, 'image') ?? '';
-    const parsed = imageName(name);
+    const wanted = { name, policy: textAt(definition, 'pull_policy') };
+    const parsed = imageName(imageSource(project, wanted, undefined).name);
     const base = parsed === null ? noImage(name) : await obtainForPreview(work, parsed, work.privateImages);
     const image = base.ok ? await finish(work, base.value.pinned, [service], owner) : base;
     if (!image.ok) return image;

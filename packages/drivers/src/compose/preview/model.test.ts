@@ -59,3 +59,13 @@ test('all networks become one closed network, which keeps their aliases', () => 
     [true],
   );
 });
+
+test('all containers together stay within the preview’s memory', () => {
+  const limits = (...written: readonly number[]): readonly unknown[] => {
+    const services = Object.fromEntries(written.map((limit, at) => [`s${at}`, { mem_limit: limit }]));
+    return Object.values(confinedModel(withoutGrants({ services }), LIMITS).services).map((one) => one['mem_limit']);
+  };
+  assert.deepEqual(limits(0, -1, 5_000), [333, 333, 333]);
+  assert.deepEqual(limits(0, 100, 900), [450, 100, 450]);
+  assert.deepEqual(limits(700, 200), [700, 200]);
+});
