@@ -21,7 +21,8 @@ export type { ContinuityDecision, ContinuityEvidence } from './decisions/restart
 export { hasRisen, judge, type SideSummary, summaryOf, type WindowVerdict } from './decisions/rollout/judge.ts';
 export { chooseFlip, hasNoProcess, whyLinkBarsRollback, whyMoved } from './decisions/site/flips.ts';
 export type { Decision, Persist, Wait } from './decisions/steps/decision.ts';
-export { type Effect, type EffectKind, effectKey } from './decisions/steps/effects.ts';
+export { effectKey } from './decisions/steps/effect-keys.ts';
+export type { Effect, EffectKind } from './decisions/steps/effects.ts';
 export type { ActivationEvidence, ActivationEvidence as Slot, DeployEvidence } from './decisions/steps/evidence.ts';
 export {
   type Memory,

@@ -24,7 +24,8 @@ import {
 } from '../testing/samples.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './steps/decision.ts';
-import { type Effect, effectKey } from './steps/effects.ts';
+import { effectKey } from './steps/effect-keys.ts';
+import type { Effect } from './steps/effects.ts';
 import type { DeployEvidence } from './steps/evidence.ts';
 
 /** The phases of a deployment, row by row: what must be seen to leave each, and what of it may not be missing. */

@@ -1,7 +1,8 @@
 import { absent, type Digest, digestBytes, digestJson, type Moment, seen, unknown } from '@idunn/kernel';
 import { type Activation, deriveExpected, incarnationKey, type ObservedRuntime } from '@idunn/readiness';
 import type { Plan, SealedRelease } from '@idunn/release';
-import { type Effect, type EffectAnswer, effectKey } from '../decisions/steps/effects.ts';
+import { effectKey } from '../decisions/steps/effect-keys.ts';
+import type { Effect, EffectAnswer } from '../decisions/steps/effects.ts';
 import type { ActivationEvidence, DeployEvidence } from '../decisions/steps/evidence.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import type { LeaseRows, OwnerClaim } from '../ports/lease-port.ts';

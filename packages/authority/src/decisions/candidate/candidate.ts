@@ -21,7 +21,7 @@ import { passStages } from '../rollout/stages.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
-import { effectKey, publicationKey } from '../steps/effects.ts';
+import { effectKey, publicationKey } from '../steps/effect-keys.ts';
 import { type DeployEvidence, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, together } from '../steps/steps.ts';
 import { candidateContext, managerAway } from './intent.ts';

@@ -15,7 +15,8 @@ import {
   rows,
   TARGET,
 } from '../../testing/samples.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { old, plan, step } from '../testing/before-fence.ts';
 

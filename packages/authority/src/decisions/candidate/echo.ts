@@ -1,7 +1,8 @@
 import type { Digest } from '@idunn/kernel';
 import { isLockHolder } from '../../ports/handle.ts';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';
-import { type EffectAnswer, nonceKey } from '../steps/effects.ts';
+import { nonceKey } from '../steps/effect-keys.ts';
+import type { EffectAnswer } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryForever, type Steps } from '../steps/steps.ts';
 

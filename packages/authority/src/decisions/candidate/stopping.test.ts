@@ -18,7 +18,8 @@ import {
   transaction,
   word,
 } from '../../testing/samples.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import { type ActivationEvidence, UNREAD_SLOT } from '../steps/evidence.ts';
 import { asked, atGate, GATED, type Given, gated, gone, hold, look, plansWith, step } from '../testing/stopping.ts';
 

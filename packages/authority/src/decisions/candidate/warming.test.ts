@@ -4,7 +4,8 @@ import { absent, refusal, seen, unknown } from '@idunn/kernel';
 import { PHASES } from '../../model/phase.ts';
 import { PHASE_TABLE } from '../../model/phase-table.ts';
 import { alive, CANDIDATE, FREEZE, laterBy, NEW, NOW, PREPARED, word } from '../../testing/samples.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { givenUp, old, step, warming } from '../testing/before-fence.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, refusal, refused, seen } from '@idunn/kernel';
 import { CLAIM, PREPARED } from '../../testing/samples.ts';
-import { effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { givenUp, step, warming } from '../testing/before-fence.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { evidence, NEW } from '../../testing/samples.ts';
-import { effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
 import { decideBy } from '../steps/steps.ts';
 import { withDatabase } from '../testing/migration.ts';
 import { lockOut, lockOutOf } from './roles.ts';

@@ -3,7 +3,7 @@ import { type Companion, joinedNames } from '@idunn/release';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { wait } from '../steps/decision.ts';
-import { companionKey } from '../steps/effects.ts';
+import { companionKey } from '../steps/effect-keys.ts';
 import { isGone, planOf } from '../steps/evidence.ts';
 import { ask, attempt, bestEffort, type Fallible, fail, repeat, retryAfter, together } from '../steps/steps.ts';
 import { currentLaunch, type HandoverContext } from './progress.ts';

@@ -18,7 +18,8 @@ import {
   word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { IN_CLUSTER } from '../testing/pods.ts';
 import { handoverContext } from './context.ts';

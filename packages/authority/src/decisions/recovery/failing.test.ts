@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Code, refusal } from '@idunn/kernel';
 import { laterBy, MEMBER, NEW, transaction } from '../../testing/samples.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { givenUp, plan, warming } from '../testing/before-fence.ts';
 

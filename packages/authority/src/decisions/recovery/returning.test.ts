@@ -20,7 +20,8 @@ import {
   word,
 } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
-import { type Effect, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
 test('I10: on the way back, launches that were ended for lying are not told to have exited', () => {

@@ -14,7 +14,7 @@ import {
   transaction,
   word,
 } from '../../testing/samples.ts';
-import { effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { retryDelayMs } from '../steps/steps.ts';
 import { dead, evidence } from '../testing/continuity.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { absent, ok, seen, unknown } from '@idunn/kernel';
 import { type ContinuityRecord, noContinuity } from '../../records/continuity.ts';
 import { CANDIDATE, INCUMBENT, NEW, NOW, OLD, rows, word } from '../../testing/samples.ts';
-import { effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
 import { NOT_READ } from '../steps/evidence.ts';
 import { dead, evidence } from '../testing/continuity.ts';
 import { decideContinuity } from './continuity.ts';

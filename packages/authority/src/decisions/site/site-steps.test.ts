@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answered, OLD, transaction } from '../../testing/samples.ts';
-import { effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
 import { PLAN, siteIn } from '../testing/sites.ts';
 import { checkOf, plannedSite } from './site-steps.ts';
 

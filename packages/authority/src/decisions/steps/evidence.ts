@@ -23,14 +23,8 @@ import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TrustEvidence } from '../checks/trust.ts';
-import {
-  type Effect,
-  type EffectAnswer,
-  type EffectKind,
-  type EffectOf,
-  type EffectResult,
-  effectKey,
-} from './effects.ts';
+import { effectKey } from './effect-keys.ts';
+import type { Effect, EffectAnswer, EffectKind, EffectOf, EffectResult } from './effects.ts';
 
 /** The evidence about one activation. Anything not read for this decision is unknown, never absent (I10). */
 export interface ActivationEvidence {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { answered, evidence, laterBy, NOW } from '../../testing/samples.ts';
 import { refusedWith } from '../testing/follow.ts';
 import { act } from './decision.ts';
-import { effectKey } from './effects.ts';
+import { effectKey } from './effect-keys.ts';
 import type { DeployEvidence } from './evidence.ts';
 import { attempt, bestEffort, decideBy, type Fallible, retryForever, together } from './steps.ts';
 

@@ -4,7 +4,8 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { answered, evidence, NOW } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { Persist } from '../steps/decision.ts';
-import { type Effect, type EffectKind, effectKey } from '../steps/effects.ts';
+import { effectKey } from '../steps/effect-keys.ts';
+import type { Effect, EffectKind } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
 /** Answers every effect that a transaction asks for, until it decides something else. Returns the effect keys too. */

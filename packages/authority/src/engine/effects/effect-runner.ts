@@ -1,5 +1,6 @@
 import { refusal, refused } from '@idunn/kernel';
-import { type Effect, type EffectAnswer, effectKey, isLong } from '../../decisions/steps/effects.ts';
+import { effectKey } from '../../decisions/steps/effect-keys.ts';
+import { type Effect, type EffectAnswer, isLong } from '../../decisions/steps/effects.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { MachineSilent } from '../../ports/machine-link.ts';
 import type { EngineCore } from '../core.ts';

@@ -16,8 +16,9 @@ import { emptyRoute } from './empty-route.ts';
 import { compareContracts } from './perform-contracts.ts';
 import { awaitRequests, countInFlight, holdRoute } from './perform-hold.ts';
 import { confirm, lease, openRole, performChannel } from './perform-lease.ts';
-import { accepting, checkSharing, migration, readState } from './perform-migration.ts';
+import { checkSharing, migration, readState } from './perform-migration.ts';
 import { buildsOf, withReplay } from './perform-replay.ts';
+import { replaceKnownState, restore } from './perform-restore.ts';
 import { endProcess, stopKept } from './perform-stop.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { restoreRoute } from './restore-route.ts';
@@ -315,51 +316,6 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   if (!passed.ok) return passed;
   const { warnings, programMs } = passed.value;
   return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });
-}
-
-async function restore(
-  context: Performing,
-  effect: EffectOf<'verify-backup'> | EffectOf<'replace-state'>,
-): Promise<Outcome<unknown>> {
-  const { machine, target, signal } = context;
-  if (machine.restore === undefined) {
-    return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
-  }
-  const plan = accepting(await planOf(context, effect), effect.undoes);
-  if (effect.kind === 'replace-state') {
-    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
-    // The agent refused the call before its driver ran. An earlier call may have begun to replace the state (I10).
-    const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
-    return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
-  }
-  const request = {
-    id: effect.restore,
-    plan,
-    file: effect.file,
-    restarts: effect.restarts === true,
-    ...(effect.keepsDatabase && { keepsDatabase: true }),
-    ...(effect.fromService !== undefined && { fromService: effect.fromService }),
-  };
-  const verified = await machine.restore.verify(request, signal);
-  // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
-  // does not start empty.
-  if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
-  const made = await machine.lease.mark?.(plan.state, 'anew');
-  return made?.ok === false ? made : verified;
-}
-
-/** The disk may also disappear while the backup is unpacked. The restore is then repeated when the disk returns. */
-async function replaceKnownState(
-  context: Performing,
-  effect: EffectOf<'replace-state'>,
-  states: StateQuestions,
-): Promise<Outcome<unknown>> {
-  const { state } = await planOf(context, effect);
-  const gone = await states.beforeUndo(context.target, state);
-  if (gone !== null) return refused(gone);
-  const replaced = await restore(context, effect);
-  const went = await states.beforeUndo(context.target, state);
-  return went === null ? replaced : refused(went);
 }
 
 async function autopsy(

@@ -1,0 +1,50 @@
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { EffectOf } from '../../decisions/steps/effects.ts';
+import type { StateQuestions } from '../state/state-questions.ts';
+import { accepting } from './perform-migration.ts';
+import { type Performing, planOf } from './performing.ts';
+
+export async function restore(
+  context: Performing,
+  effect: EffectOf<'verify-backup'> | EffectOf<'replace-state'>,
+): Promise<Outcome<unknown>> {
+  const { machine, target, signal } = context;
+  if (machine.restore === undefined) {
+    return refused(refusal('restore-failed', `The machine of ${target} has no driver that restores.`));
+  }
+  const plan = accepting(await planOf(context, effect), effect.undoes);
+  if (effect.kind === 'replace-state') {
+    const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
+    // The agent refused the call before its driver ran. An earlier call may have begun to replace the state (I10).
+    const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
+    return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
+  }
+  const request = {
+    id: effect.restore,
+    plan,
+    file: effect.file,
+    restarts: effect.restarts === true,
+    ...(effect.keepsDatabase && { keepsDatabase: true }),
+    ...(effect.fromService !== undefined && { fromService: effect.fromService }),
+  };
+  const verified = await machine.restore.verify(request, signal);
+  // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
+  // does not start empty.
+  if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
+  const made = await machine.lease.mark?.(plan.state, 'anew');
+  return made?.ok === false ? made : verified;
+}
+
+/** The disk may also disappear while the backup is unpacked. The restore is then repeated when the disk returns. */
+export async function replaceKnownState(
+  context: Performing,
+  effect: EffectOf<'replace-state'>,
+  states: StateQuestions,
+): Promise<Outcome<unknown>> {
+  const { state } = await planOf(context, effect);
+  const gone = await states.beforeUndo(context.target, state);
+  if (gone !== null) return refused(gone);
+  const replaced = await restore(context, effect);
+  const went = await states.beforeUndo(context.target, state);
+  return went === null ? replaced : refused(went);
+}
