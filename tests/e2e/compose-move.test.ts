@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
@@ -55,6 +57,30 @@ test('C5: a take-over that fails leaves the old project as it was, and a retry h
   await project.must('down', 'guestbook');
   await project.must(...FIRST_UP, '--take-over', 'q4w8');
   assert.equal(await shown(project), 'one: first second third', 'a later up copies nothing');
+});
+
+test('C5: without a website, the old project returns only while no new container has started', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const compose =
+    'services:\n  job:\n    image: busybox\n    init: true\n    command: sleep 1d\n    volumes: [/data]\n';
+  const project = await addProject(fleet, 'jobs', { 'compose.yaml': compose });
+  await using old = await runPlain(project, 'jobs');
+  // A copy publishes no port, so only the live start finds this one taken.
+  await using taken = createSocket('udp4').bind(5399, '127.0.0.1');
+  await once(taken, 'listening');
+  await project.commit({ 'compose.yaml': `${compose}    ports: ["127.0.0.1:5399:53/udp"]\n` });
+  const first = ['up', 'jobs', '--yes', '--allow-root', '--take-over', 'jobs'];
+  assert.match(await refusalOf(project, ...first), /The old project jobs is as it was/);
+  assert.deepEqual(await old.states(), ['job running no']);
+
+  const late = '  late: { image: busybox, command: sleep 1d, depends_on: [job], ports: ["127.0.0.1:5399:53/udp"] }\n';
+  await project.commit({ 'compose.yaml': compose + late });
+  assert.match(await refusalOf(project, 'up', 'jobs'), /docker compose -p jobs up -d --force-recreate/);
+  assert.deepEqual(await old.states(), ['job exited no']);
+  await project.must('remove', 'jobs', '--delete-state', '--confirm', 'jobs', '--no-backup');
+  await old.compose('-p', 'jobs', 'up', '-d', '--force-recreate');
+  assert.deepEqual(await old.states(), ['job running no']);
 });
 
 test('C5: after a reboot in the middle of a take-over, only the new project runs', { skip }, async (t) => {

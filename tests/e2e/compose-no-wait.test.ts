@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -136,4 +137,31 @@ test('C1: two websites share a volume only with shared_writers, and never a data
   assert.match(await deploy(app('three')), NO_PAUSE);
   assert.match(await deploy(app('four', 'touch /uploads/index.db')), /web has the database \/uploads\/index\.db/);
   assert.equal(await page(), 'four');
+});
+
+test('after a failed overlap, the log and a backup go by the version that serves', { skip }, async (t) => {
+  const { fleet, daemon, project } = await live(t, app('one'));
+  const backedUpVersion = async (name: string): Promise<string | undefined> => {
+    await project.must('backup', 'site', '--to', join(fleet.work, name));
+    const source = execFileSync('tar', ['-xzOf', name, 'state/data/plain/source/Dockerfile'], { cwd: fleet.work });
+    return /VERSION=(\w+)/.exec(String(source))?.[1];
+  };
+  const setPin = (value: string) => project.must('env', 'set', 'site', `PIN=${value}`, '--secret', '--no-restart');
+  await setPin('the-first-pin');
+  await project.must('up', 'site');
+  await project.drained();
+  await setPin('the-second-pin');
+  await project.commit(app('bad', 'ip route | grep default && exit 3'));
+  assert.notEqual((await project.idunn('up', 'site')).code, 0);
+  assert.equal(await backedUpVersion('failed.tar.gz'), 'one');
+
+  process.kill(daemon, 'SIGKILL');
+  await fleet.daemon();
+  await docker('exec', await idOf(project, 'app'), 'sh', '-c', 'echo "pin: $PIN" > /proc/1/fd/1');
+  const log = await until(
+    () => project.must('logs', 'site'),
+    (text) => /pin: \S/.test(text),
+    { againMs: 500 },
+  );
+  assert.doesNotMatch(log, /the-first-pin/);
 });

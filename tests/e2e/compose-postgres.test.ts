@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
 import { clusterOf, databaseService, INIT_SQL, sql } from './lib/compose-postgres.ts';
 import { addProject, composeFleet, inEngine, type Project } from './lib/compose-project.ts';
+import { moveOut } from './lib/plain-compose.ts';
 import { until } from './lib/until.ts';
 
 const skip = (await enterComposeHost()) || noImages('postgres:14', 'postgres:17', 'postgres:18');
@@ -91,7 +93,7 @@ test('an upgrade to 18 moves the data within its volume', { skip }, async (t) =>
   });
 });
 
-test('a lone Dockerfile gets a database, with a shell and a dump', { skip }, async (t) => {
+test('a lone Dockerfile gets a database, with a shell and a dump, and moves out with it', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
   const Dockerfile = `FROM busybox\nEXPOSE 80\nCMD echo "$DATABASE_URL" > /tmp/index.html; exec ${SERVE}\n`;
@@ -109,4 +111,12 @@ test('a lone Dockerfile gets a database, with a shell and a dump', { skip }, asy
   assert.match(await refusalOf(project, ...shell, '-c', 'DROP TABLE notes'), /read-only transaction/);
   assert.match(await project.must(...shell, '--dump'), /COPY public.notes .*\napples\n/);
   assert.match(await refusalOf(project, ...shell, '--dump', '--', '--table=absent'), /no matching tables/);
+
+  const removal = await project.must('remove', 'shop', '--confirm', 'shop', '--json');
+  assert.match(removal, /"keptSecrets":\s*\[\s*"POSTGRES_PASSWORD"/);
+  await project.must('up', 'shop');
+  await using out = await moveOut(project);
+  assert.equal(await out.compose('exec', 'app', 'printenv', 'DATABASE_URL'), url);
+  assert.equal(await out.compose('exec', 'postgres', 'psql', url, '-Atc', 'TABLE notes'), 'apples');
+  assert.equal(gunzipSync(readFileSync(out.backup)).includes(new URL(url).password), false);
 });

@@ -12,6 +12,8 @@ export const removal = z.object({
   database: z.exactOptional(z.string()),
   /** The kind of that database's server. */
   server: z.exactOptional(z.enum(['postgres', 'mysql'])),
+  /** The generated secrets that stay, because the data that stays needs them. */
+  keptSecrets: z.exactOptional(z.array(z.string())),
   leaves: z.array(
     z.object({
       /** `state-root`: the root without its stores. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { run } from '../run.ts';
 import { RECEIPT, stage, stream } from '../testing/stage.ts';
+import { renderRemoval } from './render.ts';
 
 const REMOVED = {
   event: 'outcome',
@@ -96,4 +97,10 @@ test('a serverâ€™s data is deleted without a backup only after that of its appâ€
     const removed = asked.flatMap(({ body }) => Object(body).target ?? []);
     assert.deepEqual(removed, isDeleted ? ['shop', 'server'] : ['shop'], err.join(''));
   }
+});
+
+test('the prompt names the secrets that stay', () => {
+  const about = { schema: 'idunn.removal/v1', target: 'shop', deleteState: false } as const;
+  const lines = renderRemoval({ ...about, stores: [], leaves: [], keptSecrets: ['SERVICE_PASSWORD_DB'] });
+  assert.match(lines.join('\n'), /not deleted.*\n {2}SERVICE_PASSWORD_DB/);
 });

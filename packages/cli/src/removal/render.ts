@@ -45,11 +45,14 @@ export function keptOnServer({ database, deleteState, server = 'postgres' }: Rem
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
-  const { target, deleteState, stores, database, server = 'postgres' } = removal;
+  const { target, deleteState, stores, database, keptSecrets, server = 'postgres' } = removal;
   const all = database === undefined ? stores : [`the ${SERVER_NAMES[server]} database ${database}`, ...stores];
   const state = deleteState && all.length > 0 ? ['It also DELETES its state:', ...all.map(indented)] : [];
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
+    ...(keptSecrets
+      ? ['These generated secrets are not deleted, because its data needs them:', ...keptSecrets.map(indented)]
+      : []),
     ...state,
     ...renderLeftovers('It leaves:', removal.leaves, keptOnServer(removal)),
   ];

@@ -46,6 +46,7 @@ interface Occasion {
   readonly isWithApp?: true;
 }
 
+type ProjectBuild = Pick<Plan, 'launch'> & { readonly release: Digest };
 type StatefulPlan = Plan & { readonly state: StateContract };
 
 /** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
@@ -78,12 +79,19 @@ export class BackupKeeper {
   }
 
   /** The retained release that a Compose project's data belongs to. Its backups name that release's images. */
-  async projectRelease({ target, state }: Plan): Promise<Digest | undefined> {
+  async projectRelease(plan: Plan): Promise<Digest | undefined> {
+    return (await this.#projectBuild(plan))?.release;
+  }
+
+  /** After a restore without code, this is not the build that served last. */
+  async #projectBuild({ target, state }: Plan): Promise<ProjectBuild | undefined> {
     const records = state?.project && (await readDataRecords(this.#context.store, target));
     if (!records) return undefined;
     const { revision } = backupVersionOf(records);
     const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
-    return releases.find((one) => one !== null && codeVersionOf(one) === revision)?.release;
+    const build = releases.find((one) => one !== null && codeVersionOf(one) === revision);
+    const plan = build && (await readServicePlan(this.#context.store, build.plan));
+    return build && plan ? { release: build.release, launch: plan.launch } : undefined;
   }
 
   /** Whether the machine has an agent that is not connected now. */
@@ -179,7 +187,7 @@ export class BackupKeeper {
     if (!backups.ok) return backups;
     const gone = await this.#engine?.whyStateGone(target, state);
     if (gone) return refused(gone);
-    const release = await this.projectRelease(plan.value);
+    const build = await this.#projectBuild(plan.value);
     // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
     const records = await readDataRecords(this.#context.store, target);
@@ -202,7 +210,7 @@ export class BackupKeeper {
     const isAsked = isLive && backupOfServer(now.bindings.get(target)?.binding) === 'snapshot';
     const server = isAsked && route !== null && { snapshotFrom: route.listen };
     const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive, ...server, ...snapshots };
-    const asked = { ...request, ...(to !== undefined && { to }), ...(release && { release }) };
+    const asked = { ...request, ...(to !== undefined && { to }), ...build };
     const taken = await backups.value.take(asked, signal);
     if (!taken.ok) return taken;
     const { file, bytes, manifest } = taken.value;

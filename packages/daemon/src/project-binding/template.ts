@@ -2,9 +2,11 @@
 import type { Outcome } from '@idunn/kernel';
 import {
   addressValue,
+  type Binding,
   type BindingDocument,
   generatedFormOf,
   parseBinding,
+  passwordVariableOf,
   rewriteBinding,
   type TemplateRequest,
   templateRequestIn,
@@ -45,15 +47,24 @@ export async function planWithTemplate<T>(
   return written.ok ? plan() : written;
 }
 
-/** The secrets that a removal keeps with the data. Nobody else knows a template's passwords and keys. */
+/** The generated secrets that a project's data needs. Nobody else knows those of a template or of `idunn add`. */
+export function generatedForData(binding: Binding | undefined): readonly string[] {
+  if (binding?.compose === undefined || binding.preview_of !== undefined) return [];
+  const passwords = (binding.compose.servers ?? []).map(({ kind }) => passwordVariableOf(kind));
+  return Object.keys(binding.secret).filter(
+    (name) => binding.secret[name]?.generate && (generatedFormOf(name) !== null || passwords.includes(name)),
+  );
+}
+
+/** The secrets that the running removal keeps with the data. */
 export async function secretsOfData(
   { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
   target: string,
 ): Promise<readonly string[]> {
-  const binding = fleet.last.fleet.bindings.get(target)?.binding;
-  if (binding?.compose === undefined || binding.preview_of !== undefined) return [];
+  const names = generatedForData(fleet.last.fleet.bindings.get(target)?.binding);
+  if (names.length === 0) return [];
   const [running] = (await readRecord(store, 'target', target))?.queue ?? [];
   const request = running === undefined ? undefined : (await readRecord(store, 'transaction', running))?.request;
   if (request?.kind === 'remove' && request.deleteState) return [];
-  return Object.keys(binding.secret).filter((name) => binding.secret[name]?.generate && generatedFormOf(name) !== null);
+  return names;
 }

@@ -8,6 +8,7 @@ import { serverStoreOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { generatedForData } from '../project-binding/template.ts';
 import { recordedPlan, recordedState } from './records.ts';
 import { whyServerStays } from './servers.ts';
 import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
@@ -72,12 +73,14 @@ export async function previewRemoval(
     named.map(({ path }) => path),
   );
   const server = serverStoreOf(state);
+  const keptSecrets = deleteState ? [] : [...generatedForData(binding)];
   return ok({
     schema: 'idunn.removal/v1',
     target,
     deleteState,
     stores: (isUnknown ? stores : await existing(stores)).map(shown),
     ...(state && server && { database: state.stateId, server: server.kind }),
+    ...(keptSecrets.length > 0 && { keptSecrets }),
     leaves: [
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,

@@ -24,7 +24,7 @@ export interface HostBackupRequest
   readonly snapshotFrom?: { readonly host: string; readonly port: number };
   /** For each Redis that is part of the app, a note that says where its snapshot is. */
   readonly snapshots?: readonly string[];
-  /** The release that served last, if it is a Compose project's. The manifest names its images. */
+  /** The release that a Compose project's data belongs to. The manifest names its images, and `launch` is its own. */
   readonly release?: Digest;
 }
 

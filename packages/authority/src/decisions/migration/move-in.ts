@@ -71,7 +71,8 @@ function keepCandidate({ tx, state, handover }: HandoverContext, failed: Migrati
     'The new version is started again and again.';
   const remedy =
     `Correct the cause, and run idunn up ${tx.target}. To go back, and lose those writes, run ` +
-    `idunn remove ${tx.target} --delete-state, and then docker compose up -d --force-recreate for ${from}.`;
+    `idunn remove ${tx.target} --delete-state. Then run docker compose -p ${from} up -d --force-recreate ` +
+    'in the old directory on the server, which docker compose ls --all shows.';
   const stuck = refusal(why.code, reason, { remedy, ...(why.detail !== undefined && { detail: why.detail }) });
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;
   return persist({ ...state, stuck }, { migration, result });

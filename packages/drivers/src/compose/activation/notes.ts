@@ -73,6 +73,9 @@ const noteIn = (directory: string): ActivationNote | null =>
 export const storedNote = (runtime: string, activation: string): ActivationNote | null =>
   noteIn(activationFiles(runtime, activation).own);
 
+export const storedNotes = async (runtime: string): Promise<readonly ActivationNote[]> =>
+  (await keptNames(runtime)).flatMap((name) => noteIn(filesNamed(runtime, name).own) ?? []);
+
 /** The notes lie in the activations' directories. A reboot takes them, as it ends the containers. */
 export class ActivationNotes {
   readonly #runtime: string;
@@ -85,9 +88,7 @@ export class ActivationNotes {
   }
 
   async load(bootId: string): Promise<void> {
-    for (const name of await keptNames(this.#runtime)) {
-      const note = noteIn(filesNamed(this.#runtime, name).own);
-      if (note === null) continue;
+    for (const note of await storedNotes(this.#runtime)) {
       // A runtime directory on a disk outlasts a reboot.
       this.#known.set(note.activation, note.bootId !== bootId && isAlive(note) ? { ...note, phase: 'ended' } : note);
     }

@@ -35,13 +35,13 @@ export class ProjectStore {
   /** For `BackupDriver.take`, which calls it in the state's turn. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
-      snapshot: async ({ state, about }, { signal }) => {
+      snapshot: async ({ state, launch, about }, { signal }) => {
         const copy = await this.openSnapshot(about.target, state, signal);
         const copied = copy.ok ? await copy.value.complete() : copy;
         if (!copied.ok) return copied;
         const facts = await factsOfCopy(this.deps.context, { state, release }, copied.value);
         const root = snapshotRoot(state);
-        const lacks = await addPlainProject(this.deps.context, { target: about.target, root }, signal);
+        const lacks = await addPlainProject(this.deps.context, { target: about.target, release, launch, root }, signal);
         return ok({ ...facts, flaws: [...facts.flaws, ...lacks], exactCopy: root });
       },
     };

@@ -1,7 +1,7 @@
 // Adds to a backup's copy of the data a folder in which plain Compose runs the project.
 import { chmod, rename, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { messageOf } from '@idunn/kernel';
+import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
@@ -20,24 +20,31 @@ import { mapValues } from '../run/services.ts';
 import { syncFiles } from '../run/sync-files.ts';
 import { resolveInTree } from '../run/tracked.ts';
 import { isLargerThan } from '../trial/written.ts';
-import { readLaunch } from '../watch/notes.ts';
+import { withEncodedPasswords } from './lone-services.ts';
 import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE, TEMPLATE_FILE, templateFiles } from './plain-files.ts';
 
 /** Every backup holds the commit again. */
 const SOURCE_LIMIT_BYTES = 256 * 1_024 ** 2;
 
-/** `root` has the layout of a state root. The data matters more, so a failure is only a note of the backup. */
+interface CopiedData extends Omit<ProjectRelease, 'release'> {
+  /** The release that the data belongs to, if it is retained. */
+  readonly release: Digest | undefined;
+  /** It has the layout of a state root. */
+  readonly root: string;
+}
+
+/** The data matters more, so a failure is only a note of the backup. */
 export async function addPlainProject(
   context: ComposeContext,
-  { target, root }: { readonly target: string; readonly root: string },
+  { target, release, launch, root }: CopiedData,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const [launched, placement] = [readLaunch(context, target), livePlacement(context, target, { root })];
+  const placement = livePlacement(context, target, { root });
   const folder = join(placement.data, PLAIN_PATH);
-  if (launched === null) return [];
   try {
     await removeTree(folder);
-    await writeFolder(context, launched, placement, signal);
+    if (release === undefined) throw new Error(`no release belongs to its data until you run idunn up ${target}`);
+    await writeFolder(context, { target, release, launch }, placement, signal);
     return [];
   } catch (error) {
     await removeTree(folder);
@@ -57,7 +64,8 @@ async function writeFolder(
   if (images === null || contract === null) throw new Error('its release is gone');
   const loaded = await loadProject(context, { target, launch, tree }, signal);
   if (!loaded.ok) throw new Error(loaded.refusal.reason);
-  const { model: written, variables, uploads } = loaded.value;
+  const { model: written, uploads } = loaded.value;
+  const variables = withEncodedPasswords(contract, loaded.value.variables);
   const storage = { placement, images, uploads, resolve: (path: string) => resolveInTree(tree, path) ?? path };
   const model = rewriteModel(written, context.fleet, storage);
   const profiles = contract.profiles.length > 0 && { COMPOSE_PROFILES: contract.profiles.join() };
@@ -75,7 +83,7 @@ async function writeFolder(
   await writeFiles(folder, {
     ...(template && templateFiles(template, contract)),
     'compose.yaml': asJson(mainFile(target, { ...contract, files }, provided.has(dotEnv) ? [dotEnv] : [])),
-    [OVERRIDE_FILE]: asJson(overrideFile({ contract, written, model, storage })),
+    [OVERRIDE_FILE]: asJson(overrideFile({ contract, written, model, storage, defined: Object.keys(variables) })),
     '.env.example': asEnvFile({ ...profiles, ...mapValues(variables, (_, name) => plainValue(name)) }),
     'README.md': readme(target, [...uploads.keys()]),
   });

@@ -1,12 +1,13 @@
 // The compose files with which a backup runs without Idunn. They name variables, and hold no value. Pure.
 import { dirname, join, relative } from 'node:path';
 import type { ProjectContract } from '@idunn/release';
-import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
+import { type ComposeModel, escaped, type ModelMount, unescaped } from '../model.ts';
 import { PLAIN_PATH } from '../names.ts';
 import { TEMPLATE_ENV_FILE } from '../read/coolify/override.ts';
 import type { CoolifyTemplate } from '../read/coolify/template.ts';
 import { mapValues } from '../run/services.ts';
 import { below, deviceOf, type Storage, uploadFile } from '../run/storage.ts';
+import { loneServices } from './lone-services.ts';
 
 export const SOURCE = 'source';
 export const OVERRIDE_FILE = 'data.yaml';
@@ -18,6 +19,8 @@ export interface PlacedProject {
   /** As Idunn runs it at `storage.placement`. */
   readonly model: ComposeModel;
   readonly storage: Storage;
+  /** The names of the variables in `.env`. */
+  readonly defined: readonly string[];
 }
 
 /** Compose resolves every relative path from here. It is relative to the folder of these files. */
@@ -50,14 +53,15 @@ export function templateFiles(
 
 /** Leads each mount to the backup's data, and pins each pulled image to the one that wrote it. */
 export function overrideFile(project: PlacedProject): object {
-  const { contract, written, model, storage } = project;
+  const { contract, written, model, storage, defined } = project;
+  const lone = loneServices(contract, defined);
   const services = mapValues(model.services, (service, name) => {
     const [own, image] = [written.services[name], storage.images[name]];
     const volumes = (service.volumes ?? []).flatMap((mount) => mountOf(project, mount));
     const port = contract.website?.service === name ? (contract.website.port ?? image?.ports[0]) : undefined;
     const needsPort = port !== undefined && !own?.network_mode && !own?.ports?.some((one) => one.target === port);
     return {
-      ...(contract.dockerfile !== undefined && loneService(contract.dockerfile)),
+      ...lone[name],
       ...(image?.pulledAs && { image: image.pulledAs }),
       ...(own?.['hostname'] === undefined && { hostname: service['hostname'] }),
       ...(needsPort && { ports: [`127.0.0.1::${port}`] }),
@@ -66,12 +70,6 @@ export function overrideFile(project: PlacedProject): object {
   });
   return { services };
 }
-
-const loneService = (dockerfile: string): ModelService => ({
-  build: { context: '.', dockerfile: escaped(dockerfile) },
-  env_file: ['../.env'],
-  restart: 'unless-stopped',
-});
 
 /** None for a mount that stays as it is written. */
 function mountOf({ contract, model, storage }: PlacedProject, mount: ModelMount): readonly ModelMount[] {

@@ -17,8 +17,8 @@ export const servesOnlyByRouter = ({ route, launch }: Plan): boolean =>
 
 /** The router opens a project's other ports only after a complete start, which the ledger records first. */
 export async function mayHaveServed(plan: Plan, data: Data): Promise<boolean> {
-  const { movedFrom, hasFrontPageFailed } = await readLedger(data);
-  return movedFrom !== undefined && (!servesOnlyByRouter(plan) || hasFrontPageFailed !== null);
+  const { movedFrom, mayHaveRun = false, hasFrontPageFailed } = await readLedger(data);
+  return movedFrom !== undefined && ((mayHaveRun && !servesOnlyByRouter(plan)) || hasFrontPageFailed !== null);
 }
 
 /** Changes whenever one of the containers starts. */

@@ -25,7 +25,7 @@ import { FILE_LIMIT_BYTES, trackedText } from './tree.ts';
 import { type ProjectValues, untrackedContents } from './values.ts';
 
 /** The one service of a lone Dockerfile. */
-const LONE_SERVICE = 'app';
+export const LONE_SERVICE = 'app';
 const [DEFAULTS_FILE, VARIABLES_FILE] = ['/.idunn/defaults.env', '/.idunn/variables.env'];
 const SUBSTITUTE_FILE = '/.idunn/compose.json';
 const OVERRIDE_FILE = '/.idunn/template.json';

@@ -2,6 +2,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
+import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { composeUp } from './compose-up.ts';
 import { lastLines, type ProjectContainer } from './engine-api.ts';
@@ -117,7 +118,9 @@ export class Startup {
   /** A restart goes on without a container that the engine cannot start, as for a device that a boot has lost (I9). */
   async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
-    const started = await composeUp(this.#context, project, names, signal, doubled);
+    const started = await recordingFirstStart(this.#context, project.placement, signal, () =>
+      composeUp(this.#context, project, names, signal, doubled),
+    );
     if (started.ok) for (const name of names) this.#launched.add(name);
     const isRestart = !orders.isDeployment && !project.placement.isCopy;
     if (started.ok || started.refusal.code !== 'compose-container-failed' || !isRestart || signal.aborted)

@@ -58,6 +58,8 @@ const ledgerSchema = z.object({
   movedFrom: z.string().optional(),
   /** A digest of when its containers had last started, at the time of the copy. */
   oldStarts: z.string().optional(),
+  /** Whether a live container may have run on the data since that copy. */
+  mayHaveRun: z.boolean().optional(),
 });
 
 /** What is known about a project's data. It lies in the data, so it is copied and restored with it. */

@@ -1,6 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { redactText } from '../../runtime/activations/log-file.ts';
 import { Redactors } from '../../runtime/activations/redactors.ts';
+import { isAlive, storedNotes } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { readValues } from '../read/values.ts';
 import { type NotedLaunch, readLaunch, writeLaunch } from './notes.ts';
@@ -36,7 +37,7 @@ export class ProjectSecrets {
     void this.redactor();
   }
 
-  /** Refuses while the newest launch's secrets are unknown. The next call tries again. */
+  /** Refuses while the secrets of what runs are unknown. The next call tries again. */
   async redactor(): Promise<Outcome<Redact>> {
     const loading = (this.#loading ??= this.#load());
     const loaded = await loading;
@@ -48,12 +49,23 @@ export class ProjectSecrets {
   async #load(): Promise<Outcome<Redact>> {
     const [context, target, noted] = [this.#context, this.#target, this.#launch];
     if (noted === null) return refused(refusal('log-absent', `No launch of ${target} is known.`));
-    const today = await readValues({}, noted.launch.secrets, context.secrets);
-    if (!today.ok) return today;
-    // A secret may have changed since the launch, while its containers still have the old value.
+    // After a failed overlap, an earlier launch still serves, and the newest one's secrets may have been deleted.
+    const alive = (await storedNotes(context.directories.runtime)).filter(
+      (one) => one.target === target && isAlive(one),
+    );
+    const earlier = alive.filter(({ activation }) => activation !== noted.activation);
+    const isAbandoned = alive.length > 0 && earlier.length === alive.length;
     const redactors = new Redactors(context.directories.runtime, context.secrets.secretStore?.given);
-    const given = await redactors.known(noted.activation).catch(() => null);
-    const redact: Redact = (text) => today.value.redact(given === null ? text : redactText(given, text));
+    const all: Redact[] = [];
+    for (const one of [noted, ...earlier]) {
+      // A secret may have changed since the launch, while its containers still have the old value.
+      const given = await redactors.known(one.activation).catch(() => null);
+      if (given !== null) all.push((text) => redactText(given, text));
+      const today = await readValues({}, one.launch.secrets, context.secrets);
+      if (today.ok) all.push(today.value.redact);
+      else if (one === noted ? !isAbandoned : given === null) return today;
+    }
+    const redact: Redact = (text) => all.reduce((rest, one) => one(rest), text);
     this.#known = [redact, ...this.#known].slice(0, LAUNCHES_KEPT);
     return ok((text) => this.#known.reduce((rest, one) => one(rest), text));
   }
