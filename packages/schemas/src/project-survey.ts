@@ -65,6 +65,8 @@ export const projectSurvey = z.object({
         z.object({ service: z.string(), port: z.int(), protocol: z.string(), host: z.string(), published: z.int() }),
       ),
       files: z.record(z.string(), z.string()),
+      /** The compose files that it was started with, relative to its directory. */
+      composeFiles: z.exactOptional(z.array(z.string())),
     }),
   ),
 });

@@ -1,4 +1,5 @@
 // The first `up` of a project that plain Compose already runs on the server.
+import { join, relative } from 'node:path';
 import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
 import { besideProject, type FoundProjectFiles, type ProjectVariables } from '@idunn/init';
 import type { ProjectOptions } from './options.ts';
@@ -55,6 +56,8 @@ export async function surveyWithTakeOver(
   const old = await offerTakeOver(interview, survey.value, options);
   if (!old.ok) return old;
   if (!early.ok && old.value === undefined) return survey;
+  const same = options.compose === undefined ? await takeOldFiles(interview, project, old.value) : null;
+  if (same?.ok === false) return same;
   const dotEnv = await oldDotEnv(interview, old.value, besideProject(project, '.env'));
   if (!dotEnv.ok) return dotEnv;
   const profiles = dotEnv.value?.get('COMPOSE_PROFILES')?.match(/[^\s,]+/g);
@@ -78,6 +81,26 @@ async function offerTakeOver(
     'Check the name with docker compose ls --all on the server. After docker compose down, run docker compose ' +
     'create in its directory, so that Idunn sees what it mounts.';
   return declined('init-unrecognised', `Docker has no container of a project ${chosen.value}`, remedy);
+}
+
+/** A server often runs a file such as `compose.prod.yaml`, which Compose would not take by itself. */
+async function takeOldFiles(
+  { context: { client, environment }, target, clone, dialogue }: Interview,
+  project: FoundProjectFiles,
+  old: OldProject,
+): Promise<Answer<unknown>> {
+  const files = (old?.composeFiles ?? []).map((file) => besideProject(project, file));
+  if (clone === null || files.length === 0 || files.join() === project.files.join()) return answered(null);
+  const committed = await clone.committed();
+  if (!files.every((file) => committed.includes(file))) return answered(null);
+  const reason = `The old project runs ${files.join(' and ')}`;
+  // The server has got only what the first choice needs.
+  if (clone.isFolder || project.dockerfile !== undefined) {
+    const flags = files.flatMap((file) => ['--compose', relative(environment.directory, join(clone.top, file))]);
+    return declined('init-unrecognised', reason, `Run: ${dialogue.commandWith(...flags)}`);
+  }
+  dialogue.say(`${reason}, so Idunn takes that instead. --compose overrules this.`);
+  return client.changeProject(target, { files });
 }
 
 /** The old `.env` fits the data, so it takes the place of the clone's. Of a committed one, only its changes count. */

@@ -8,6 +8,7 @@ export const PLAIN_LABEL = {
   /** A container inherits the project's name from an image that Compose built, but not this label. */
   hash: 'com.docker.compose.config-hash',
   directory: 'com.docker.compose.project.working_dir',
+  composeFiles: 'com.docker.compose.project.config_files',
   envFiles: 'com.docker.compose.project.environment_file',
   needs: 'com.docker.compose.depends_on',
   /** `True` after `docker compose run`. */

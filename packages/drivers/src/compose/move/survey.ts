@@ -127,7 +127,11 @@ async function surveyOldProject(
     files[path] = Buffer.concat([first, ...more.flatMap((bytes) => [Buffer.from('\n'), bytes])]).toString('base64');
   }
   const ports = containers.flatMap(({ service, ports: own }) => own.map((port) => ({ service, ...port })));
-  return { oldProject: { ports, files } };
+  // A stopped container may be left from a start with other files.
+  const { labels } = containers.find(({ isRunning }) => isRunning) ?? containers[0] ?? {};
+  const started = labels?.[PLAIN_LABEL.composeFiles]?.split(',') ?? [];
+  const composeFiles = directory === null ? [] : started.map((file) => relative(directory, resolve(directory, file)));
+  return { oldProject: { ports, files, composeFiles } };
 }
 
 /** Compose follows links too. */
