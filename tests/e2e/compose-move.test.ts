@@ -147,6 +147,24 @@ const MOUNTING = `services:
 secrets: { key: { file: key.txt } }
 `;
 
+test('a take-over runs the compose files that the server runs, with their settings', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const web = (more: string) => `services:\n  web: { image: busybox, init: true, command: httpd -f, ${more} }\n`;
+  const project = await addProject(fleet, 'blog', {
+    'compose.yaml': web('ports: ["8085:80"]'),
+    'server.yaml': web('ports: ["127.0.0.1:8086:80"], env_file: server.env'),
+  });
+  await using old = await runPlain(project, 'blog', {
+    '.env': `COMPOSE_FILE=${fleet.work}/plain/blog/server.yaml`,
+    'server.env': 'MODE=real',
+  });
+  const output = await project.must('up', 'blog', '--yes', '--allow-root', '--take-over', 'blog');
+  assert.match(output, /The old project runs server\.yaml.*at 127\.0\.0\.1:8086/s);
+  assert.match(await project.must('exec', 'blog', 'web', '--', 'env'), /MODE=real/);
+  assert.deepEqual(await old.states(), ['web exited no']);
+});
+
 test('a stopped project moves in and out with its image, its files and its secrets', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();

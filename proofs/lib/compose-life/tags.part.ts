@@ -53,7 +53,7 @@ async function openChannel(scope: Scope): Promise<{ url: string; messages: strin
   const server = createServer((request, response) => {
     void text(request).then((body) => {
       messages.push((JSON.parse(body) as { text: string }).text);
-      response.end('ok');
+      return response.end('ok');
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -1,8 +1,9 @@
 // A project that plain Compose runs on the tests' Docker host, before Idunn takes it over or after it has moved out.
 import { execFileSync } from 'node:child_process';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { git } from '../../../scripts/lib/ghostlight-source.mjs';
+import { ALL_ON_AGENT } from './compose-agent.ts';
 import { docker } from './compose-host.ts';
 import type { Project } from './compose-project.ts';
 
@@ -49,7 +50,9 @@ export async function moveOut(project: Project): Promise<PlainProject & { readon
   const top = join(project.fleet.work, `${project.name}-out`);
   const [backup, plain] = [`${top}.tar.gz`, plainAt(join(top, 'state/data/plain'))];
   await project.must('down', project.name);
-  await project.must('backup', project.name, '--to', backup);
+  // An agent writes only where its owner allows it.
+  if (ALL_ON_AGENT) await copyFile(JSON.parse(await project.must('backup', project.name, '--json')).file, backup);
+  else await project.must('backup', project.name, '--to', backup);
   await mkdir(top);
   execFileSync('tar', ['-xzpf', backup, '--numeric-owner'], { cwd: top });
   execFileSync('cp', ['-r', 'secrets/.', '.'], { cwd: plain.directory });

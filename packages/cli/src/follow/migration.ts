@@ -56,7 +56,10 @@ function databaseLines(migration: Migration): string[] {
 function movedLines({ migration, outcome }: OutcomeEvent): string[] {
   const from = migration?.database?.containers?.movesFrom;
   if (from === undefined || outcome !== 'admitted') return [];
-  return [`The old project ${from} is stopped, and no boot starts it. Its volumes keep the data up to now.`];
+  return [
+    `The old project ${from} is stopped, and no boot starts it. Its volumes keep the data up to now.`,
+    'Connections failed while its website shut down. The counts above do not include them.',
+  ];
 }
 
 function stateLines(migration: Migration, { outcome }: OutcomeEvent): string[] {

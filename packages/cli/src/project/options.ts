@@ -56,7 +56,12 @@ function timeOfDay(text: string): string {
   if (text === 'off') return text;
   const [, hour, minute = '00', zone] = /^([01]?\d|2[0-3])(?::([0-5]\d))?(?: +(\S+))?$/.exec(text.trim()) ?? [];
   if (hour === undefined) throw new InvalidArgumentError('Expected 04:00, "04:00 Europe/Oslo" or off.');
-  return `${hour.padStart(2, '0')}:${minute} ${zone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+  try {
+    const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: zone }).resolvedOptions();
+    return `${hour.padStart(2, '0')}:${minute} ${timeZone}`;
+  } catch {
+    throw new InvalidArgumentError(`${zone} is no time zone. Expected one such as Europe/Oslo or UTC.`);
+  }
 }
 
 export const settingOfTags = ({ followTags }: ProjectOptions): { followTags?: string | null } =>

@@ -8,7 +8,7 @@ import { namedFiles, settingOfFiles } from './files.ts';
 import { cloneHere, type NameMeaning } from './name-meaning.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { dialogueOf } from './questions.ts';
-import { renderFollowedTags } from './render.ts';
+import { renderFollowedTags, renderWebsite } from './render.ts';
 
 export async function applySettings(
   context: Context,
@@ -55,6 +55,9 @@ export async function applySettings(
   });
   if (!changed.ok) return changed;
   if (!context.json) printLines(environment.err, renderFollowedTags(target, options));
+  // Other files may have another website, and the binding keeps the earlier choice.
+  if (!context.json && files && typed === undefined)
+    printLines(environment.err, renderWebsite(changed.value, changed.value.domains, undefined));
   const named = await addDomains(context, target, options, changed.value.domains);
   return named.ok ? giveValues(context, target, options) : named;
 }

@@ -58,14 +58,7 @@ export class TagFollower {
   look(): Promise<void> {
     if (this.#isQueued || this.#isStopped) return this.#working;
     this.#isQueued = true;
-    this.#working = this.#working.then(async () => {
-      this.#isQueued = false;
-      const targets = this.#deps.targets();
-      for (const target of targets) await this.#checkIfDue(target).catch((fault: unknown) => this.#deps.onFault(fault));
-      this.#cancelTimer?.();
-      if (targets.length === 0 || this.#isStopped) return;
-      this.#cancelTimer = this.#deps.timers.after(LOOK_AGAIN_MS, () => void this.look());
-    });
+    this.#working = this.#working.then(() => this.#checkAll());
     return this.#working;
   }
 
@@ -73,6 +66,15 @@ export class TagFollower {
     this.#isStopped = true;
     this.#cancelTimer?.();
     await this.#working;
+  }
+
+  async #checkAll(): Promise<void> {
+    this.#isQueued = false;
+    const targets = this.#deps.targets();
+    for (const target of targets) await this.#checkIfDue(target).catch((fault: unknown) => this.#deps.onFault(fault));
+    this.#cancelTimer?.();
+    if (targets.length === 0 || this.#isStopped) return;
+    this.#cancelTimer = this.#deps.timers.after(LOOK_AGAIN_MS, () => void this.look());
   }
 
   async #checkIfDue(target: string): Promise<void> {

@@ -11,7 +11,9 @@ export const setupErrors = entries({
   }),
   'systemd-missing': userFinal({
     reason: 'This machine does not run systemd, so idunn setup has no unit to write.',
-    remedy: 'Run idunn init --fleet DIRECTORY, and have this machine’s init system or container run idunn daemon.',
+    remedy:
+      'Run idunn up --fleet DIRECTORY beside a compose file, or else idunn init --fleet DIRECTORY. ' +
+      'Have this machine’s init system or container run idunn daemon.',
   }),
   'unit-failed': systemRetryable({
     reason: 'The daemon’s systemd unit could not be stopped.',

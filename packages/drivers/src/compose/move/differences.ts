@@ -65,7 +65,8 @@ export async function whyIncomplete(
   const reason = `The project ${old.name} has what ${target} would lack: ${lacking.join(', ')}.`;
   const remedy =
     'Commit the compose files that the server runs, name its profiles under [compose] in the binding, and give ' +
-    `a variable with --env or --secret. To choose the files and the website anew, first run idunn remove ${target}. ` +
+    'a variable with --env or --secret. ' +
+    `To begin anew with other files, run idunn remove ${target}, and delete the binding that it names. ` +
     `To go on without all that, run idunn up ${target} --new-state. The old data stays where it is.`;
   return refusal('compose-drops-data', reason, { remedy });
 }

@@ -1,7 +1,9 @@
 import type { PastedProject } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 
-const reveal = (section: HTMLElement | null): void => void section?.scrollIntoView({ block: 'nearest' });
+function reveal(section: HTMLElement | null): void {
+  section?.scrollIntoView({ block: 'nearest' });
+}
 
 /** Shows what Compose has read in a pasted file. `children` is the button that adds the service. */
 export function Review({ project, children }: Readonly<{ project: PastedProject; children: ReactNode }>) {
