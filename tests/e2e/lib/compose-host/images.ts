@@ -12,6 +12,7 @@ export interface Image {
 const NODE_MODULES = join(import.meta.dirname, '../../../../node_modules');
 const NGINX = '/usr/sbin/nginx';
 const POSTGRES_PLACES = [process.env['IDUNN_TEST_POSTGRES'] ?? [], '/var/cache/idunn-tests/postgres'].flat();
+const MYSQL_PLACE = process.env['IDUNN_TEST_MYSQL'] ?? '/var/cache/idunn-tests/mysql';
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/bin';
 
 const BUSYBOX: LayerSource = {
@@ -59,6 +60,42 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   pg_ctl --wait stop
 fi
 exec "$@"
+`;
+
+/** Like the official image's: a server without a port makes the logins and runs the init scripts, once. */
+const MYSQL_ENTRYPOINT = `#!/bin/sh
+set -e
+if [ "$(id -u)" = 0 ]; then
+  chown -R mysql /var/lib/mysql
+  exec start-stop-daemon --start --chuid mysql --pidfile /none --exec "$0" -- "$@"
+fi
+if [ ! -d /var/lib/mysql/mysql ]; then
+  : "\${MYSQL_ROOT_PASSWORD:?is not set}"
+  "$@" --initialize-insecure
+  "$@" --daemonize --skip-networking
+  mysql -uroot -e "ALTER USER root@localhost IDENTIFIED BY '$MYSQL_ROOT_PASSWORD'"
+  sql() { MYSQL_PWD="$MYSQL_ROOT_PASSWORD" mysql -uroot "$@"; }
+  [ -z "$MYSQL_DATABASE" ] || sql -e "CREATE DATABASE $MYSQL_DATABASE"
+  [ -z "$MYSQL_USER" ] || sql -e "CREATE USER '$MYSQL_USER' IDENTIFIED BY '$MYSQL_PASSWORD';
+    GRANT ALL ON $MYSQL_DATABASE.* TO '$MYSQL_USER'"
+  for file in /docker-entrypoint-initdb.d/*.sql; do
+    [ ! -e "$file" ] || sql $MYSQL_DATABASE < "$file"
+  done
+  MYSQL_PWD="$MYSQL_ROOT_PASSWORD" mysqladmin -uroot shutdown
+fi
+ln -sf /var/run/mysqld/mysqld.sock /var/lib/mysql/mysql.sock
+exec "$@"
+`;
+
+const MYSQL_CONF = `[mysqld]
+skip-name-resolve
+character-set-server=utf8mb4
+collation-server=utf8mb4_0900_ai_ci
+datadir=/var/lib/mysql
+socket=/var/run/mysqld/mysqld.sock
+pid-file=/var/run/mysqld/mysqld.pid
+[client]
+socket=/var/run/mysqld/mysqld.sock
 `;
 
 const server = (port: number, volume: string): object => ({
@@ -112,6 +149,28 @@ function postgres(tag: string): Image | null {
   });
 }
 
+function mysql(major: string): Image | null {
+  const prefix = join(MYSQL_PLACE, major);
+  if (!existsSync(join(prefix, 'bin/mysqld'))) return null;
+  const programs = 'bin/mysqld bin/mysql bin/mysqldump bin/mysqladmin lib/plugin/component_reference_cache.so';
+  const layer = {
+    programs: inPlace(programs.split(' ').map((path) => join(prefix, path))),
+    copies: inPlace([join(prefix, 'share/mysql')]),
+    texts: {
+      '/usr/local/bin/docker-entrypoint.sh': MYSQL_ENTRYPOINT,
+      '/etc/my.cnf': MYSQL_CONF,
+      '/etc/passwd': 'root:x:0:0::/root:/bin/sh\nmysql:x:999:999::/var/lib/mysql:/bin/sh\n',
+    },
+    script: 'mkdir -p docker-entrypoint-initdb.d; mkdir -p -m 1777 var/lib/mysql var/run/mysqld',
+  };
+  return image([layer], {
+    ...server(3306, '/var/lib/mysql'),
+    Env: [`PATH=${prefix}/bin:${PATH}`, `MYSQL_MAJOR=${major}`],
+    Entrypoint: ['docker-entrypoint.sh'],
+    Cmd: ['mysqld'],
+  });
+}
+
 function mongo(): Image | null {
   const { mongod } = DOCKER_TOOLS;
   if (!existsSync(mongod)) return null;
@@ -131,10 +190,11 @@ const IMAGES: Readonly<Record<string, (tag: string) => Image | null>> = {
   node,
   nginx,
   postgres,
+  mysql,
   mongo,
 };
 
-/** `null` if this machine lacks its programs. Only the tag of `postgres` matters: it is the major version. */
+/** `null` if this machine lacks its programs. A tag matters only as the major version of `postgres` or `mysql`. */
 export const imageNamed = (name: string, tag: string): Image | null => IMAGES[name]?.(tag) ?? null;
 
 /** Why a test cannot have all of these images, each named as `NAME` or `NAME:TAG`; `false` if it can. */
