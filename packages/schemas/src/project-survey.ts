@@ -65,7 +65,7 @@ export const projectSurvey = z.object({
         z.object({ service: z.string(), port: z.int(), protocol: z.string(), host: z.string(), published: z.int() }),
       ),
       files: z.record(z.string(), z.string()),
-      /** The compose files that it was started with, relative to its directory. */
+      /** The compose files that it was started with, by their paths on the machine. */
       composeFiles: z.exactOptional(z.array(z.string())),
     }),
   ),

@@ -57,6 +57,7 @@ export async function deploy(stage: Stage, version: number, deployment: Deployme
     (ended) => ended !== null,
     DEPLOYMENT,
   );
+  await project.drained();
   const [after, url] = [await project.containers(), await project.url()];
   return {
     ...deployment,

@@ -89,13 +89,15 @@ async function takeOldFiles(
   project: FoundProjectFiles,
   old: OldProject,
 ): Promise<Answer<unknown>> {
-  const files = (old?.composeFiles ?? []).map((file) => besideProject(project, file));
-  if (clone === null || files.length === 0 || files.join() === project.files.join()) return answered(null);
-  const committed = await clone.committed();
-  if (!files.every((file) => committed.includes(file))) return answered(null);
+  if (clone === null || !old?.composeFiles?.length) return answered(null);
+  // The top of the server's checkout is not known, so the longest matching path counts.
+  const committed = (await clone.committed()).toSorted((one, other) => other.length - one.length);
+  const files = old.composeFiles.flatMap((path) => committed.find((file) => path.endsWith(`/${file}`)) ?? []);
+  if (files.length < old.composeFiles.length || files.join() === project.files.join()) return answered(null);
   const reason = `The old project runs ${files.join(' and ')}`;
-  // The server has got only what the first choice needs.
-  if (clone.isFolder || project.dockerfile !== undefined) {
+  // The files that were sent, and the `.env` that was read, are those of the first choice.
+  const isBeside = besideProject({ ...project, files }, '.') === besideProject(project, '.');
+  if (clone.isFolder || project.dockerfile !== undefined || !isBeside) {
     const flags = files.flatMap((file) => ['--compose', relative(environment.directory, join(clone.top, file))]);
     return declined('init-unrecognised', reason, `Run: ${dialogue.commandWith(...flags)}`);
   }

@@ -143,6 +143,8 @@ export class ProjectSnapshots {
       if (begun !== undefined) return ok(await backupAt(begun.file));
       const copy = await this.#store.openSnapshot(target, state, signal, { isDurable: true });
       if (!copy.ok) return copy;
+      // The old version may go on writing, so the copy is only sure to hold what was written before it began.
+      const takenAt = new Date(context.clock.wallMs()).toISOString();
       // While the old version serves, only the freeze makes visitors wait, so it is kept as short as a backup's.
       const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp());
       if (!copied.ok) return copied;
@@ -154,7 +156,7 @@ export class ProjectSnapshots {
         target,
         // The only way back across an upgrade must not be pruned as routine.
         kind: keepsSchema && !grant.upgrades ? 'deployment' : 'migration',
-        takenAt: new Date(context.clock.wallMs()).toISOString(),
+        takenAt,
         actor: 'idunn',
         reason: `before commit ${source.commit.slice(0, 12)}`,
         revision: grant.revision ?? source.commit,

@@ -130,7 +130,7 @@ async function surveyOldProject(
   // A stopped container may be left from a start with other files.
   const { labels } = containers.find(({ isRunning }) => isRunning) ?? containers[0] ?? {};
   const started = labels?.[PLAIN_LABEL.composeFiles]?.split(',') ?? [];
-  const composeFiles = directory === null ? [] : started.map((file) => relative(directory, resolve(directory, file)));
+  const composeFiles = directory === null ? [] : started.map((file) => resolve(directory, file));
   return { oldProject: { ports, files, composeFiles } };
 }
 

@@ -1,5 +1,6 @@
 import type { Backups, Releases } from '@idunn/client';
 import { type TimelineEntry, wasLiveAt } from '@idunn/client/timeline';
+import { commitOfVersion } from '@idunn/schemas/traits';
 import { useState } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { useTask } from '../../actions/task.tsx';
@@ -77,7 +78,7 @@ function BackToData({ entry, status, version }: EntryProps) {
   if (listed === null) return null;
   if (!listed.ok) return <p className="muted">{listed.refusal.reason}</p>;
   const backup = listed.value.backups.find(({ file, revision, takenAt }) =>
-    entry.backup ? file === entry.backup : revision === entry.commit && wasLiveAt(entry, takenAt),
+    entry.backup ? file === entry.backup : commitOfVersion(revision) === entry.commit && wasLiveAt(entry, takenAt),
   );
   if (backup === undefined)
     return <p className="muted">You cannot go back to its data, because no backup of that time is kept here.</p>;
