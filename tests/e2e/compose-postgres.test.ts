@@ -116,7 +116,7 @@ test('a lone Dockerfile gets a database, with a shell and a dump, and moves out 
   assert.match(removal, /"keptSecrets":\s*\[\s*"POSTGRES_PASSWORD"/);
   await project.must('up', 'shop');
   await using out = await moveOut(project);
-  assert.equal(await out.compose('exec', 'app', 'printenv', 'DATABASE_URL'), url);
+  assert.equal(await out.compose('exec', 'app', 'cat', '/tmp/index.html'), url);
   assert.equal(await out.compose('exec', 'postgres', 'psql', url, '-Atc', 'TABLE notes'), 'apples');
   assert.equal(gunzipSync(readFileSync(out.backup)).includes(new URL(url).password), false);
 });
