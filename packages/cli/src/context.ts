@@ -90,6 +90,8 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
     server,
     ...(found.value.isTenant && { isTenant: true }),
   };
+  // A copy of the context must not call the getter.
+  Object.defineProperty(context, 'directories', { enumerable: false });
   return { ok: true, value: context };
 }
 

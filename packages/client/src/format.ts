@@ -1,6 +1,6 @@
 import type { AnyPlanAnswer, StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
-
+import { commitOfVersion } from '@idunn/schemas/traits';
 /** A human-readable duration: `4.6 ms`, `312 ms`, `1.42 s`, `3 min 05 s`. */
 export function duration(ms: number): string {
   if (ms < 10) return `${ms.toFixed(1)} ms`;
@@ -37,7 +37,7 @@ export const dateTimeOf = (instant: string): string => `${instant.slice(0, 10)} 
 
 /** The first digits of a digest, an incarnation key, an activation id or a commit; enough to tell them apart by eye. */
 export function short(id: string): string {
-  const hexadecimal = /(?:sha256:|act-|tx-)?([0-9a-f]{12})[0-9a-f]{12,}$/.exec(id);
+  const hexadecimal = /(?:sha256:|act-|tx-)?([0-9a-f]{12})[0-9a-f]{12,}$/.exec(commitOfVersion(id));
   return hexadecimal?.[1] ?? id;
 }
 
