@@ -11,6 +11,7 @@ const BARE: SurveyedServer = {
   privilege: 'sudo',
   hasSystemd: true,
   hasApt: true,
+  hostName: 'web1',
   hasOwnFleet: false,
   missing: ['git'],
   installed: null,

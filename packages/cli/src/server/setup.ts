@@ -33,9 +33,8 @@ export async function setUpServer(
   const { host, ...plan } = planned.value;
   const destination = { ...typed, host };
   if (!isEmpty(plan)) {
-    const changes = changesOf(plan, archive ?? `Idunn ${ownInstallation().version}`);
-    const head = styleOf(environment, environment.out).bold(`To set up ${host.url}:`);
-    say(head, ...changes.map((change, index) => ` ${index + 1}. ${change}`), '');
+    const changes = [...changesOf(plan, archive), START_DAEMON];
+    say(...planLines(environment, planned.value, archive, [START_DAEMON]));
     if (print && json) printJson(environment, { schema: 'idunn.server-plan/v1', host: host.url, changes });
     if (print) return answered(EXIT.done);
     if (!(await isConfirmed(environment, options))) return answered(unconfirmed(environment, json));
@@ -57,11 +56,27 @@ export async function setUpServer(
   return code;
 }
 
-const changesOf = ({ packages, command, sudoRule }: InstallPlan, idunn: string): readonly string[] => [
+export const START_DAEMON = 'create what is missing of the fleet, and start its daemon, now and at each boot';
+
+/** The numbered list that the user confirms. `later` are the caller's own steps. */
+export const planLines = (
+  environment: Environment,
+  plan: InstallPlan & Pick<SshDestination, 'host'>,
+  archive: string | undefined,
+  later: readonly string[],
+): readonly string[] => [
+  styleOf(environment, environment.out).bold(`To set up ${plan.host.url}:`),
+  ...[...changesOf(plan, archive), ...later].map((change, index) => ` ${index + 1}. ${change}`),
+  '',
+];
+
+const changesOf = (
+  { packages, command, sudoRule }: InstallPlan,
+  idunn = `Idunn ${ownInstallation().version}`,
+): readonly string[] => [
   ...(packages.length === 0 ? [] : [`install ${packages.join(', ')} with apt-get`]),
   ...(command === null ? [] : [`install ${idunn} as ${command.prefix}/bin/idunn`]),
   ...(sudoRule === null
     ? []
     : [`let your commands act as root without a password, by this rule for sudo: ${sudoRule}`]),
-  'create what is missing of the fleet, and start its daemon, now and at each boot',
 ];

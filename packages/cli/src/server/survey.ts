@@ -7,6 +7,8 @@ import { runOverSsh } from './shell.ts';
 /** What a server has, as its login sees it. */
 export interface SurveyedServer {
   readonly user: string;
+  /** As `uname -n` prints it. */
+  readonly hostName: string;
   /** As `uname -sm` prints it. */
   readonly machine: string;
   /** `password`: sudo exists, but asks or refuses. `bridge`: the same, except for `idunn bridge`. */
@@ -35,6 +37,7 @@ PATH="$PATH:/usr/local/bin:/usr/sbin:/sbin:$HOME/.local/bin"
 fact() { printf '\\nidunn-survey %s=%s\\n' "$1" "$2"; }
 has() { command -v "$1" > /dev/null; }
 fact user "$(id -un)"
+fact name "$(uname -n)"
 fact machine "$(uname -sm)"
 if [ "$(id -u)" = 0 ]; then fact privilege root
 elif ! has sudo; then fact privilege none
@@ -69,6 +72,7 @@ export async function surveyServer(destination: SshDestination): Promise<Answer<
   const place = { prefix: facts.get('prefix') ?? DEFAULT_PREFIX, isWritable: facts.has('writable') };
   return answered({
     user: facts.get('user') ?? '',
+    hostName: facts.get('name') ?? '',
     machine: facts.get('machine') ?? '',
     privilege: facts.get('privilege') as SurveyedServer['privilege'],
     hasSystemd: facts.has('systemd'),
