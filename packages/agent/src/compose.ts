@@ -39,6 +39,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'upkeep.removeState',
   'exec.start',
   'backups.read',
+  'backups.write',
+  'certificates.send',
   'backups.tryOut',
   'site.flip',
   'restore.replace',

@@ -39,6 +39,8 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   exec: 'exec',
   backups: 'backups',
   'backups.read': 'offsite',
+  'backups.write': 'restore',
+  'certificates.send': 'offsite',
   restore: 'restore',
   migration: 'migrations',
   // It changes only a copy. If the plan has a migration, its feature needs the powers for that.

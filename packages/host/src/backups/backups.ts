@@ -13,6 +13,7 @@ import {
   inForeground,
   listBackups,
   otherDatabases,
+  receiveBackup,
   redisSnapshot,
   removeBackup,
   type ServerStores,
@@ -84,6 +85,8 @@ export function openBackups(
       await assertBackupOf(target, file);
       yield* createReadStream(file);
     },
+    write: async (location, bytes) =>
+      receiveBackup(await prepareBackupDirectory(directories, location), location.target, bytes),
     async remove(target, file) {
       await assertBackupOf(target, file);
       await removeBackup(file);

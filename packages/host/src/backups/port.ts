@@ -43,6 +43,10 @@ export interface HostBackups {
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
   /** The bytes of a backup. Reading throws if the file is not a backup of this target, or is in parts. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;
+  /** Stores what another machine's `read` gave, and returns its path. Absent on an older agent. */
+  readonly write?:
+    | ((location: BackupLocation, bytes: AsyncIterable<Uint8Array>) => Promise<Outcome<string>>)
+    | undefined;
   /** Deletes a backup. Throws if the file is not a backup of this target. */
   remove(target: string, file: string): Promise<void>;
   /** Deletes what a restore unpacked, after its transaction has ended. */

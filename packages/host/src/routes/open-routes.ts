@@ -90,7 +90,7 @@ export async function openRoutes(
     siteRoutes,
     acme,
     site: createSiteDriver({ releases: directories.releases, routes: siteRoutes, digests, clock }),
-    certificates: certificatePort(acme, router),
+    certificates: certificatePort(acme, router, host.key),
     settings: new RouteSettingsFiles(host, router),
     barTo: (address: ListenAddress, route: HostQuestions['route']) => barFor(router, routes, address, route),
     /** Starts the router and the file server again if this machine has used them, as after a reboot. */

@@ -1,5 +1,5 @@
 import type { AccessBatches, AccessChoice, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
-import type { Digest, Outcome } from '@idunn/kernel';
+import type { Digest, Outcome, SealedBox } from '@idunn/kernel';
 import type { RouteContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 
@@ -14,8 +14,12 @@ export interface TrafficPort {
   tryFirewall(): Promise<DriverTrial>;
 }
 
-/** The certificates that a machine obtains by ACME. Their keys never leave it. The daemon decides when to order. */
+/** The certificates that a machine obtains by ACME. The daemon decides when to order. */
 export interface CertificatePort extends Pick<AcmeDriver, 'names' | 'read' | 'order' | 'noteFailure' | 'remove'> {
+  /** A certificate with its key, encrypted to another machine's public key. Absent on an older agent. */
+  send?(name: string, recipient: string): Promise<SealedBox | null>;
+  /** Stores what `send` gave, unless the machine's own certificate is valid as long. Returns whether it did. */
+  receive?(name: string, box: SealedBox): Promise<boolean>;
   /** Makes the router read every certificate file again. */
   reload(): Promise<Outcome<'reloaded'>>;
   /** The machine's addresses other than loopback. They help an operator whose DNS record is wrong. */

@@ -26,6 +26,7 @@ const issued = object({
   origin: object({ directory: text, challenge, atMs: ms }).nullable(),
 });
 const authority = object({ directory: text, contact: text.nullable(), caFile: text.nullable() });
+const box = object({ ephemeral: text, encrypted: text });
 const about = () => ({});
 
 export const certificates: CallRows<CertificatePort> = {
@@ -47,6 +48,8 @@ export const certificates: CallRows<CertificatePort> = {
   },
   noteFailure: { args: z.tuple([name, failure]), answer: nothing, about },
   remove: { args: z.tuple([name]), answer: nothing, about },
+  send: { args: z.tuple([name, text]), answer: box.nullable(), about, optional: true },
+  receive: { args: z.tuple([name, box]), answer: z.boolean(), about, optional: true },
   reload: { args: z.tuple([]), answer: done('reloaded'), about },
   addresses: { args: z.tuple([]), answer: list(text), about },
 };

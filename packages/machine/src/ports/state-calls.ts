@@ -32,6 +32,7 @@ import {
 import { claim } from './lease-calls.ts';
 import type { CallRows, CallSubject } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
+import { sendUpload, serveUpload } from './uploads.ts';
 
 // These calls do not block the target's other calls. Each may take hours, and the engine keeps reading the lease
 // meanwhile. The host's drivers order the work on one state themselves, so a repeat waits for the call that it repeats.
@@ -219,7 +220,9 @@ const taking = {
 };
 const ofFile = { args: z.tuple([name, text]), about: (target: string, file: string) => ({ target, backups: [file] }) };
 
-export interface CarriedBackups extends Omit<HostBackups, 'read'> {
+export interface CarriedBackups extends Omit<HostBackups, 'read' | 'write'> {
+  /** Returns the id of an upload. */
+  readonly write?: (location: Parameters<HostBackups['list']>[0]) => Promise<string>;
   /** Returns the id of a stream. */
   readonly read?: (target: string, file: string) => Promise<string>;
 }
@@ -262,12 +265,19 @@ export const backups: CallRows<CarriedBackups> = {
     about: (asked) => ({ target: asked.target, backups: [asked.backupRoot] }),
   },
   read: { ...ofFile, answer: text, optional: true },
+  write: {
+    args: z.tuple([object(location)]),
+    answer: text,
+    about: (request) => ({ target: request.target, backups: [request.backupRoot] }),
+    optional: true,
+  },
   remove: { ...ofFile, answer: nothing },
   discard: { args: z.tuple([name]), answer: nothing, about: () => ({}) },
 };
 
-/** The agent's end of `read`. */
-export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<CarriedBackups, 'read'> => ({
+/** The agent's end of `read` and `write`. */
+export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<CarriedBackups, 'read' | 'write'> => ({
+  write: async (place) => serveUpload(streams, async (bytes) => port.write?.(place, bytes)),
   read: async (target, file) => streams.opener()(fromReadable(Readable.from(port.read(target, file)))),
 });
 
@@ -277,6 +287,12 @@ export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): Ho
   // The agent's greeting, which says whether it has this call, comes later and may change.
   get tryOut() {
     return calls.tryOut;
+  },
+  get write(): HostBackups['write'] {
+    const open = calls.write;
+    if (open === undefined) return undefined;
+    return async (place, bytes) =>
+      outcome(text).parse(await sendUpload(streams, { id: await open(place), target: place.target }, bytes));
   },
   async *read(target, file) {
     if (calls.read === undefined) throw new Error('its agent is too old to send a backup');

@@ -1,12 +1,12 @@
-import { PassThrough, Readable } from 'node:stream';
-import { json } from 'node:stream/consumers';
+import { Readable } from 'node:stream';
 import { digestSchema as digest } from '@idunn/authority';
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import type { AnyPlan } from '@idunn/release';
 import { z } from 'zod';
 import { done, list, name, object, outcome, anyPlan as plan, sourceFacts, text } from './common-shapes.ts';
 import { aboutPlan, type CallRows, ofTarget } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
+import { sendUpload, serveUpload } from './uploads.ts';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
@@ -62,26 +62,7 @@ export const transferRows: CallRows<CarriedTransfers> = {
 /** Runs in the agent. */
 export const serveTransfers = (port: TransferPort, streams: ServedStreams): CarriedTransfers => ({
   prepare: (...asked) => port.prepare(...asked),
-  async upload(asked, what) {
-    const [bytes, abort] = [new PassThrough(), new AbortController()];
-    const kept = port.upload(asked, what, bytes, abort.signal);
-    const stopped = Promise.allSettled([kept]).then(() => false);
-    async function* answer(): AsyncGenerator<Buffer> {
-      yield Buffer.from(JSON.stringify(await kept));
-    }
-    const id = streams.opener()({
-      source: answer(),
-      write(chunk) {
-        if (chunk === null) return bytes.end().writableEnded;
-        return Promise.race([stopped, new Promise<boolean>((taken) => bytes.write(chunk, (error) => taken(!error)))]);
-      },
-      close() {
-        abort.abort();
-        bytes.destroy();
-      },
-    });
-    return ok(id);
-  },
+  upload: async (asked, what) => ok(serveUpload(streams, (...sent) => port.upload(asked, what, ...sent))),
   async download(target, release) {
     const open = streams.opener();
     const archive = await port.download(target, release);
@@ -95,17 +76,7 @@ export const remoteTransfers = (calls: CarriedTransfers, streams: RemoteStreams)
   async upload(asked, what, bytes, signal) {
     const opened = await calls.upload(asked, what);
     if (!opened.ok) return opened;
-    const write = streams.writer(opened.value);
-    try {
-      for await (const chunk of bytes) {
-        if (signal.aborted) return refused(refusal('work-aborted', `The upload for ${asked.target} was withdrawn.`));
-        if (!(await write(chunk))) break;
-      }
-      await write(null);
-      return done('kept').parse(await json(streams.read(opened.value)));
-    } finally {
-      streams.close(opened.value);
-    }
+    return done('kept').parse(await sendUpload(streams, { id: opened.value, target: asked.target }, bytes, signal));
   },
   async download(target, release) {
     const opened = await calls.download(target, release);

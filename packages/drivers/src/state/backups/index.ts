@@ -13,8 +13,9 @@ export {
   removeBackup,
 } from './directory.ts';
 export { type BackupDriver, createBackupDriver } from './driver.ts';
-export { type BackupFacts, type BackupManifest, hasSoundDatabases } from './manifest.ts';
+export { type BackupFacts, type BackupManifest, hasSoundDatabases, pulledImages } from './manifest.ts';
 export { otherDatabases } from './other-databases.ts';
+export { receiveBackup } from './receive.ts';
 export { runArchiver } from './run-archiver.ts';
 export { snapshotNote } from './snapshot-note.ts';
 export type { SnapshotImport } from './staging.ts';

@@ -1,0 +1,33 @@
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
+import { backupAt, fileNameOf } from './directory.ts';
+
+const turns = new Turns();
+
+/**
+ * Stores a backup from another machine under its usual name, and returns its path. It keeps all of the bytes or none.
+ * A target has one draft, so the next transfer replaces what a crash has left.
+ */
+export function receiveBackup(
+  directory: string,
+  target: string,
+  bytes: AsyncIterable<Uint8Array>,
+): Promise<Outcome<string>> {
+  const draft = join(directory, `.${target}.incoming`);
+  return turns.take(draft, async () => {
+    try {
+      await rm(draft, { force: true });
+      await writeFile(draft, bytes, { flag: 'wx', mode: 0o600, flush: true });
+      const { takenAt, kind } = (await backupAt(draft)).manifest;
+      // The sender wrote the manifest, so none of its text goes into the path as it is.
+      const file = join(directory, fileNameOf({ target, kind, takenAt: new Date(takenAt).toISOString() }));
+      await rename(draft, file);
+      await syncToDisk(directory);
+      return ok(file);
+    } catch (error) {
+      await rm(draft, { force: true }).catch(() => {});
+      return refused(refusal('backup-unwritable', `No backup could be stored in ${directory}: ${messageOf(error)}.`));
+    }
+  });
+}
