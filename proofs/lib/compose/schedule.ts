@@ -28,7 +28,7 @@ const FULL: readonly Deployment[] = [
   [SOUND, { killAt: 'switch' }, SOUND, SOUND, SOUND],
 ].flat() as readonly Deployment[];
 
-const QUICK_KILLS: Readonly<Record<string, keyof typeof STEPS>> = { gallery: 'trial', ledger: 'stop', diary: 'start' };
+const QUICK_KILLS: Readonly<Record<string, keyof typeof STEPS>> = { gallery: 'trial', ledger: 'start', diary: 'stop' };
 
 /** The deployments that follow a project's first. */
 export const scheduleOf = (project: string, quick: boolean): readonly Deployment[] =>

@@ -2,6 +2,7 @@
 import { join, relative } from 'node:path';
 import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
 import { besideProject, type FoundProjectFiles, type ProjectVariables } from '@idunn/init';
+import { findOldFiles } from './old-files.ts';
 import type { ProjectOptions } from './options.ts';
 import type { Dialogue } from './questions.ts';
 import { type Interview, readIn, type SurveyAnswer, variablesIn } from './values.ts';
@@ -90,10 +91,13 @@ async function takeOldFiles(
   old: OldProject,
 ): Promise<Answer<unknown>> {
   if (clone === null || !old?.composeFiles?.length) return answered(null);
-  // The top of the server's checkout is not known, so the longest matching path counts.
-  const committed = (await clone.committed()).toSorted((one, other) => other.length - one.length);
-  const files = old.composeFiles.flatMap((path) => committed.find((file) => path.endsWith(`/${file}`)) ?? []);
-  if (files.length < old.composeFiles.length || files.join() === project.files.join()) return answered(null);
+  const { files, missing } = findOldFiles(old.composeFiles, await clone.committed(), besideProject(project, '.'));
+  // Coolify and Dokploy run a file that they generate, so a missing file is no reason to refuse.
+  for (const path of missing) {
+    dialogue.say(`Warning: the old project runs ${path}, which is not committed here. Its settings will not apply.`);
+  }
+  const isFirstMissing = missing[0] === old.composeFiles[0];
+  if (isFirstMissing || files.join() === project.files.join()) return answered(null);
   const reason = `The old project runs ${files.join(' and ')}`;
   // The files that were sent, and the `.env` that was read, are those of the first choice.
   const isBeside = besideProject({ ...project, files }, '.') === besideProject(project, '.');
