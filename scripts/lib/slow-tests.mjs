@@ -25,7 +25,7 @@ export const STORED_DATA = ['daemon/src/golden-data', 'daemon/src/golden-app'];
 export const SLOW_UNITS = pathsOf({
   'attendant/src': 'rehearser',
   'daemon/src/backups': 'fleet-restore',
-  'daemon/src/region': 'packages',
+  'daemon/src/region': 'packages standby',
   'drivers/src/build/bubblewrap': 'runner egress/egress',
   'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',
   'drivers/src/build/runner': 'authorized kept-stage sealing second-build sharing step-cache tools',

@@ -34,9 +34,11 @@ test('a service of a region changes between its moves', { skip: NO_REGION }, asy
     assert.ok((services[0]?.cut?.cutMs ?? 0) > START_SECONDS * 1_000);
   });
 
-  await t.test('a rollback does not guess which release the other machine ran before', async () => {
-    const { out, err } = await web1.run(['idunn', 'rollback', 'album']);
-    assert.match(out + err, /the previous one is not known here[^]*--to RELEASE/);
+  await t.test('a rollback goes to the release that the other machine ran before', async () => {
+    await web1.sh('idunn rollback album');
+    const listed = await web1.client().releases('album');
+    const slow = (await web2.sh('git -C /opt/album rev-parse HEAD')).trim();
+    assert.equal(listed.ok && listed.value.releases.find(({ role }) => role === 'previous')?.commit, slow);
   });
 
   await t.test('an edit that is not deployed says where it stays', async () => {

@@ -3,7 +3,7 @@ export { type BatchDecision, decideBatch } from './decisions/batches/batch.ts';
 export { isSamePlan } from './decisions/candidate/preparing.ts';
 export { type JudgedVersion, lastGoodVersion } from './decisions/checks/last-good.ts';
 export { shortBuild, whyNotPermitted, whySourceRevoked } from './decisions/checks/permit.ts';
-export { admissionsOf } from './decisions/checks/retention.ts';
+export { admissionsOf, admissionsSinceMove } from './decisions/checks/retention.ts';
 export { chooseRelease, whyStateMovedOn } from './decisions/checks/rollback-choice.ts';
 export {
   backupVersionOf,

@@ -63,7 +63,7 @@ import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { UsageStore } from './usage/store.ts';
-import { builtLast } from './verify/dossier.ts';
+import { admittedOf, builtLast } from './verify/dossier.ts';
 
 /** The drivers for all external systems that the daemon uses. */
 export interface Drivers {
@@ -142,7 +142,11 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     source,
     authorizations,
     builds,
-    served: (target) => builtLast(context.store, target),
+    async served(target) {
+      // A service that is down moves without an admission, so the records may name an older release.
+      const moved = await (await packaged())?.latest(target);
+      return moved && (await admittedOf(context.store, target)) === null ? moved : builtLast(context.store, target);
+    },
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),
     otherMachine: (name) => machineForPlanning(context, agents, source, name),

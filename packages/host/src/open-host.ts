@@ -95,6 +95,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     tools,
     facts,
     mover,
+    fetchImage,
   } = createReleases(
     options,
     { ...runtime, machineFacts },
@@ -195,7 +196,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
         if (linux) removeFleetGroups(name, linux.delegated);
       },
     },
-    region: createRegionHost(traffic, { mover, assembleBackup: assemble }),
+    region: createRegionHost(traffic, { mover, fetchImage, assembleBackup: assemble }),
     accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),
     endLeftoverBuilds: () => linux?.endLeftoverBuilds(),
     placeSnapshot,

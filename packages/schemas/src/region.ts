@@ -83,6 +83,7 @@ export const regionAnswer = z.object({
   troubles: z.array(z.object({ subject: z.string(), code: z.string(), detail: z.string() })),
 });
 
+/** With the `address` `auto`, the daemon finds its own. */
 const entering = { address: name, machine: z.exactOptional(name), caFile: z.exactOptional(z.string().max(4_096)) };
 export const bucketCredentials = z.union([
   z.literal('instance-role'),
@@ -107,6 +108,7 @@ export const regionRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('drain'), machine: name, ...why }),
   z.strictObject({ action: z.literal('end-drain'), machine: name, ...why }),
   z.strictObject({ action: z.literal('move'), service: name, to: name.nullable(), ...why }),
+  z.strictObject({ action: z.literal('add-service'), service: name }),
   z.strictObject({ action: z.literal('rebalance'), dryRun: z.boolean(), ...why }),
   z.strictObject({ action: z.literal('end-facts'), machine: name }),
   z.strictObject({ action: z.literal('ended'), machine: name, runs: z.array(name), beat: name.nullable(), ...why }),
@@ -145,6 +147,15 @@ export const regionCode = z.object({ schema: z.literal('idunn.region-code/v1'), 
 
 /** `policy` is the text of a bucket policy for Amazon S3. */
 export const regionPolicy = z.object({ schema: z.literal('idunn.region-policy/v1'), policy: z.string() });
+
+/** `notes` say how bindings were changed. Repeat the request after each `deployment`, until there is none. */
+export const regionServiceAdded = z.object({
+  schema: z.literal('idunn.region-service-added/v1'),
+  notes: z.array(z.string()),
+  deployment: z
+    .object({ target: z.string(), transaction: z.string(), operationId: z.string(), ref: z.string() })
+    .nullable(),
+});
 
 const plannedMove = z.object({ service: z.string(), stamp: z.int(), from: z.string(), to: maybeText });
 
@@ -225,6 +236,7 @@ export type RegionRequest = z.infer<typeof regionRequest>;
 export type RegionJoined = z.infer<typeof regionJoined>;
 export type RegionCode = z.infer<typeof regionCode>;
 export type RegionPolicy = z.infer<typeof regionPolicy>;
+export type RegionServiceAdded = z.infer<typeof regionServiceAdded>;
 export type RegionMoves = z.infer<typeof regionMoves>;
 export type RegionEndFacts = z.infer<typeof regionEndFacts>;
 export type RegionConfirmed = z.infer<typeof regionConfirmed>;
@@ -243,6 +255,7 @@ export interface RegionResults {
   readonly drain: RegionMoves;
   readonly 'end-drain': RegionDone;
   readonly move: RegionMoves;
+  readonly 'add-service': RegionServiceAdded;
   readonly rebalance: RegionMoves;
   readonly 'end-facts': RegionEndFacts;
   readonly ended: RegionDone;

@@ -13,19 +13,20 @@ export const region: Chapter = [
     page: GUIDE,
     begins: 'idunn region init',
     fill: PLACES,
-    answers: { ...BUCKET_KEY, 'code (hidden)': 'ssh web1 idunn region code' },
+    on: 'web1',
+    answers: BUCKET_KEY,
+    except: { 'idunn region join': 'a server with sshd, which the proof grow has' },
   },
   { page: 'docs/guides/region.md', begins: 'idunn region init', fill: PLACES, answers: BUCKET_KEY },
   {
     page: GUIDE,
-    begins: 'idunn up album',
-    before: `described album 8100; idunn up album; curl -fsS -d first http://127.0.0.1:8100
-      sed -i 's/host = "127.0.0.1"/host = "0.0.0.0"/' $bindings/album.toml
-      printf '\\n[region]\\n' >> $bindings/album.toml`,
-    shows: /region main +2 machines[^]*album +web1/,
-    after: 'eventually "status_has \'warm copy on web2\'"',
+    begins: 'idunn move album',
+    on: 'web1',
+    before: 'described album 8100; idunn up album; curl -fsS -d first http://127.0.0.1:8100',
+    shows: /region main +2 machines[^]*album +web2/,
+    after: 'eventually "status_has \'warm copy on web1\'"',
   },
-  { page: GUIDE, begins: 'idunn drain', on: 'web1', shows: /album → web2 +moved[^]*album → web1 +moved/ },
+  { page: GUIDE, begins: 'idunn drain', on: 'web1', shows: /album → web1 +moved/ },
   {
     page: 'docs/guides/region.md',
     begins: 'idunn restore album --at',

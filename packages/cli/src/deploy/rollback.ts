@@ -1,7 +1,9 @@
 import type { Digest } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { run } from '../follow/submit.ts';
+import { reject, run } from '../follow/submit.ts';
+import { short } from '../render/format.ts';
+import { printLines } from '../render/print.ts';
 import { renderReleases } from './render-releases.ts';
 import type { OperationOptions } from './restart.ts';
 
@@ -21,7 +23,18 @@ export function rollbackIn(context: Context, target: string, options: RollbackOp
   const operationId = options.operationId ?? context.environment.freshId('op');
   const { to = null, allowBreaking } = options;
   const request = { kind: 'rollback', operationId, target, to, ...(allowBreaking && { allowBreaking }) } as const;
-  return run(context, request, options);
+  return run(context, request, options, {
+    // In a region, the previous version may be known only by its commit.
+    'release-not-retained': async (why) => {
+      const { rebuild: ref } = (why.detail ?? {}) as { readonly rebuild?: string };
+      if (ref === undefined) return reject(context, target, why);
+      printLines(context.environment.err, [
+        why.reason,
+        `Building its commit ${short(ref)} again, with today’s settings.`,
+      ]);
+      return run(context, { kind: 'up', operationId, target, ref, ...(allowBreaking && { allowBreaking }) }, options);
+    },
+  });
 }
 
 /** `idunn release list TARGET`. */

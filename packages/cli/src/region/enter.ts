@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
-import { type RegionJoined, type RegionRequest } from '@idunn/client';
+import { type Answer, type RegionJoined, type RegionRequest } from '@idunn/client';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { credentialsOf, hidden, withDaemon } from '../offsite/bucket-access.ts';
 
 export interface JoinOptions extends CommonOptions {
-  readonly address: string;
+  readonly address?: string;
   readonly machine?: string;
   readonly caFile?: string;
 }
@@ -36,13 +36,13 @@ export async function regionInit(
   const { autoScalingGroup } = options;
   return enter(context, autoScalingGroup === undefined ? request : { ...request, autoScalingGroup }, ({ code }) => [
     '',
-    'On every other machine, run idunn region join --address ITS-ADDRESS and paste this code:',
+    'Add each further server: idunn region join root@SERVER',
+    'Or run idunn region join on that server, and paste this code:',
     '',
     code ?? '',
     '',
     `${SECRET_NOTE} idunn region code prints it again.`,
-    'To let a service move, add the line [region] to the end of its binding and run idunn up SERVICE.',
-    'For clients to reach it at any machine, its route listens on 0.0.0.0.',
+    'Then idunn move SERVICE MACHINE puts a service into the region.',
   ]);
 }
 
@@ -72,19 +72,34 @@ export async function regionCode(environment: Environment, options: CommonOption
   );
 }
 
-function enter(
+type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
+
+const enter = (
   context: Context,
-  request: Extract<RegionRequest, { action: 'init' | 'join' }>,
+  request: Entering,
   next: (joined: RegionJoined) => readonly string[],
-): Promise<number> {
-  if (!context.json) context.environment.err.write('Testing the bucket…\n');
-  return show(context, context.client.askRegion(request), (joined) => [
-    `Tested the bucket: ${joined.tested.writers} writers raced ${joined.tested.rounds} times, one winner each time.`,
-    `${joined.machine} is a member of the region ${joined.name}, at ${joined.address}. See [region] in ${joined.file}.`,
-    ...cautionsAbout(joined.bucket),
-    ...next(joined),
-  ]);
+): Promise<number> =>
+  show(context, askToEnter(context, request), (joined) => [...joinedLines(joined), ...next(joined)]);
+
+/** Lets the user choose if the machine has several private addresses. */
+export async function askToEnter(
+  { environment, client, json }: Context,
+  request: Entering,
+): Promise<Answer<RegionJoined>> {
+  if (!json) environment.err.write('Testing the bucket…\n');
+  const first = await client.askRegion(request);
+  if (first.ok || json) return first;
+  const { addresses } = (first.refusal.detail ?? {}) as { readonly addresses?: readonly string[] };
+  if (addresses === undefined) return first;
+  const address = (await environment.ask(`${first.refusal.reason} Which one do the other machines reach? `))?.trim();
+  return address ? client.askRegion({ ...request, address }) : first;
 }
+
+export const joinedLines = (joined: RegionJoined): readonly string[] => [
+  `Tested the bucket: ${joined.tested.writers} writers raced ${joined.tested.rounds} times, one winner each time.`,
+  `${joined.machine} is a member of the region ${joined.name}, at ${joined.address}. See [region] in ${joined.file}.`,
+  ...cautionsAbout(joined.bucket),
+];
 
 /** Warnings about problems that the race test cannot detect from one machine. */
 export function cautionsAbout(bucket: string): readonly string[] {
@@ -95,7 +110,7 @@ export function cautionsAbout(bucket: string): readonly string[] {
   ];
 }
 
-const selfOf = ({ directory }: Environment, { address, machine, caFile }: JoinOptions) => ({
+export const selfOf = ({ directory }: Environment, { address = 'auto', machine, caFile }: JoinOptions) => ({
   address,
   ...(caFile === undefined ? {} : { caFile: resolve(directory, caFile) }),
   ...(machine === undefined ? {} : { machine }),

@@ -5,6 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { printJson, printLines } from '../render/print.ts';
+import { askForMove } from './add-service.ts';
 import { reasonIn } from './members.ts';
 import { type FollowedMove, progressOf } from './progress.ts';
 import { moveLine } from './render.ts';
@@ -52,7 +53,9 @@ async function ask(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const asked = await context.client.askRegion(request);
+  const asked = await (request.action === 'move'
+    ? askForMove(context, request, options)
+    : context.client.askRegion(request));
   if (!asked.ok) return refuse(environment, context.json, asked.refusal);
   const drained = request.action === 'drain' ? request.machine : null;
   const planned = asked.value.moves.filter(({ from, to }) => from !== to);

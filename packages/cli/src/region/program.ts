@@ -7,7 +7,7 @@ import { hostOf, type SshHost } from '../remote/host.ts';
 const INIT_HELP = `
 The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….
 Make a key for this region alone: whoever can write to the bucket decides for the region.
-A service takes part once its binding has [region], and it was deployed with it.`;
+idunn move SERVICE MACHINE then puts a service into the region.`;
 
 const UPGRADE_HELP = `
 It checks the package on every member and installs it as the command there. Then it runs idunn upgrade on one member
@@ -25,7 +25,7 @@ function memberHost(text: string, known: ReadonlyMap<string, SshHost> = new Map(
 
 const withMembership = (command: Command): Command =>
   command
-    .requiredOption('--address <ip[:port]>', 'where the other machines reach this one, in a private network')
+    .option('--address <ip[:port]>', 'where the other machines reach this one (default: its private address)')
     .option(
       '--machine <name>',
       'this machine’s name in the region (default: its host name, or in an Auto Scaling group its instance id)',
@@ -55,13 +55,28 @@ export function regionCommands(idunn: Command, environment: Environment, finish:
       finish(await regionInit(environment, url, command.optsWithGlobals()));
     });
   withMembership(
-    region.command('join').description('join a region; its code is asked for, or read from standard input'),
+    region
+      .command('join')
+      .description('add a server to the region by ssh, or join this machine by the region’s code')
+      .argument(
+        '[server]',
+        'USER@SERVER to install Idunn on; without it, the code is asked for or read from standard input',
+      ),
   )
+    .option('--docker', 'also install Docker on the server, for services in containers')
+    .option('--yes', 'install on the server without asking')
     // Commander would echo an extra argument in its error, and that argument would be the secret code.
     .allowExcessArguments()
-    .action(async (_options, command: Command) => {
-      if (command.args.length > 0) {
-        command.error('error: other users can read a command line; paste the code when asked, or pipe it in');
+    .action(async (server: string | undefined, _options, command: Command) => {
+      const host = hostOf(server ?? '');
+      if (command.args.length > (host === null ? 0 : 1)) {
+        command.error(
+          'error: expected USER@SERVER. Other users can read a command line; paste the code when asked, or pipe it in',
+        );
+      }
+      if (host !== null) {
+        const { joinServer } = await import('./join-server.ts');
+        return finish(await joinServer(environment, host, command.optsWithGlobals()));
       }
       const { regionJoin } = await import('./enter.ts');
       finish(await regionJoin(environment, command.optsWithGlobals()));

@@ -46,7 +46,8 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
     // A fleet that is named without a server is one of this machine.
     const isDecided = (options.host ?? named ?? fleet) !== null || isTenant(environment) || isFleetless(command, given);
     const { repository = '.', from = '.' } = command === 'restore' ? {} : action.opts<Record<string, string>>();
-    const remembered = isDecided ? null : await rememberedServer(resolve(environment.directory, repository, from));
+    const clone = resolve(environment.directory, repository, from);
+    const remembered = isDecided ? null : await rememberedServer(clone);
     const isLocal = options.host === undefined && named === null && remembered === null;
     if (isLocal && environment.isLinux) return;
     // Completion opens no connection, and this machine's targets would be the wrong ones.
@@ -80,8 +81,13 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
       const by = options.host ? '--host' : named ? 'IDUNN_HOST' : 'repository';
       decline(notRemote({ ...destination, command, by, argv: environment.argv, fleet: unnamed }));
     }
+    if (remembered !== null) {
+      const { reachRegion, servicesNeeded } = await import('./other-member.ts');
+      const services = servicesNeeded(command, action.args, environment.named?.service);
+      return useServer(environment, await reachRegion(environment, clone, destination, services));
+    }
     const { SshTunnel } = await import('./tunnel.ts');
-    useServer(environment, new SshTunnel(environment, destination, remembered !== null));
+    useServer(environment, new SshTunnel(environment, destination));
   });
 }
 

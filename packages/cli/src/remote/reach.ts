@@ -58,7 +58,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   ],
   'offsite init': ['key', 'recipient', 'instanceRole'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
-  'region join': ['address', 'machine'],
+  'region join': ['address', 'machine', 'docker', 'yes'],
   remove: ['confirm', 'withParts', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
 };
 

@@ -51,3 +51,23 @@ export async function rememberServer(directory: string, { host, fleet }: Remembe
   await gitConfig(directory, ...(fleet === null ? ['--unset', FLEET_SETTING] : [FLEET_SETTING, fleet]));
   return (await gitConfig(directory, HOST_SETTING, host)) !== null;
 }
+
+/** The setting names the server, so that it means nothing once the repository uses another. */
+const memberSetting = ({ host }: SshDestination): string => `idunn.${host.url}.member`;
+
+/** The ssh addresses of the other machines in a server's region. */
+export async function rememberedMembers(directory: string, server: SshDestination): Promise<readonly string[]> {
+  return (await gitConfig(directory, '--get-all', memberSetting(server)))?.split('\n') ?? [];
+}
+
+/** Notes that two servers share a region, so that either can be the repository's server. */
+export async function rememberMember(directory: string, one: SshDestination, other: SshDestination): Promise<void> {
+  if ((await gitOf(directory)) === null || one.host.url === other.host.url) return;
+  for (const [server, { host, fleet }] of [
+    [one, other],
+    [other, one],
+  ] as const) {
+    if (fleet !== null || (await rememberedMembers(directory, server)).includes(host.url)) continue;
+    await gitConfig(directory, '--add', memberSetting(server), host.url);
+  }
+}

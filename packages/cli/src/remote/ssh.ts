@@ -23,6 +23,7 @@ export interface SshDestination extends BridgeWish {
   readonly host: SshHost;
   /** A file for ssh to read in place of the user's configuration. */
   readonly configuration: string | null;
+  readonly connectSeconds?: number | undefined;
 }
 
 export interface Bridged {
@@ -40,14 +41,19 @@ const OPTIONS = [
   'ForwardAgent=no',
   'ForwardX11=no',
   'PermitLocalCommand=no',
-  'ConnectTimeout=30',
   'ServerAliveInterval=10',
   'ServerAliveCountMax=3',
 ];
 
 /** The arguments of ssh before its command. */
-export const sshWords = ({ host, configuration }: Omit<SshDestination, 'fleet'>, mayAsk = true): string[] => [
-  ...[...OPTIONS, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => ['-o', option]),
+export const sshWords = (
+  { host, configuration, connectSeconds = 30 }: Omit<SshDestination, 'fleet'>,
+  mayAsk = true,
+): string[] => [
+  ...[...OPTIONS, `ConnectTimeout=${connectSeconds}`, ...(mayAsk ? [] : ['BatchMode=yes'])].flatMap((option) => [
+    '-o',
+    option,
+  ]),
   ...destinationOf(host, configuration),
 ];
 
@@ -59,11 +65,11 @@ const LAST_WORDS_MS = 500;
 /** Starts one ssh and the bridge behind it. Both end with the session, or when `signal` aborts. */
 export async function dial(
   environment: Pick<Environment, 'after'>,
-  { host, configuration, ...wish }: SshDestination,
+  { host, configuration, connectSeconds, ...wish }: SshDestination,
   { mayAsk, signal }: { readonly mayAsk: boolean; readonly signal: AbortSignal },
 ): Promise<Answer<Bridged>> {
   const command = host.sudo ? SUDO_BRIDGE_COMMAND : BRIDGE_COMMAND;
-  const ssh = spawn('ssh', [...sshWords({ host, configuration }, mayAsk), command]);
+  const ssh = spawn('ssh', [...sshWords({ host, configuration, connectSeconds }, mayAsk), command]);
   const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
   const saidAll = new Promise((resolve) => ssh.stderr.on('close', resolve));
   let err = '';

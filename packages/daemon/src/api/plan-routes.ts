@@ -35,6 +35,8 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     return ok({ ...(await preview(planned.value)), ...more });
   });
   serve('planRollback', { knows }, async ({ body, signal }) => {
+    const fetched = await parts.region?.fetchPrevious(body.target, body.to);
+    if (fetched?.ok === false) return fetched;
     const planned = await parts.rollbackPlan(body.target, body.to, signal);
     return planned.ok ? ok(await preview(planned.value)) : planned;
   });

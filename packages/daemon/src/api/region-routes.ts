@@ -10,11 +10,12 @@ const outside = refused(refusal('region-missing', 'This machine is in no region.
 export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
   const serve = serving(server, parts);
   serve('getRegion', {}, async () => (await parts.region?.look()) ?? outside);
-  serve(
-    'askRegion',
-    {},
-    async ({ body, by, signal }) => (await parts.region?.act(body, await by(), signal)) ?? outside,
-  );
+  serve('askRegion', {}, async ({ body, by, signal }) => {
+    if (body.action !== 'add-service') return (await parts.region?.act(body, await by(), signal)) ?? outside;
+    if (!parts.region?.view()) return outside;
+    const { addToRegion } = await import('../region/add-service.ts');
+    return addToRegion({ ...parts.domains, parts, signal }, body.service, await by());
+  });
 }
 
 /** Lets a service's home answer the requests about it. That member checks the caller's rights, by its own binding. */

@@ -125,6 +125,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       const why = await whyNotFromPage(parts.drafting.context, command);
       if (why !== null) return refused(why);
     }
+    const fetched = command.kind === 'rollback' && (await parts.region?.fetchPrevious(command.target, command.to));
+    if (fetched && !fetched.ok) return fetched;
     const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;
     if (untried) return untried;
     const needsOthers = 'target' in command ? await whyNotAlone(parts, command, signal) : null;

@@ -73,7 +73,8 @@ export async function applyEdit(
   return deployed;
 }
 
-async function deploy(
+/** Submits an `up`, unless another command for the service was accepted after `generation` was read. */
+export async function deploy(
   { parts, context: { store, machine }, signal }: DomainDeps,
   request: Requester & { readonly target: string; readonly ref: string },
   generation: number,

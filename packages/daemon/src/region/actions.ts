@@ -1,5 +1,5 @@
 import { deleteRecords, type Requester, recordsOf, WHOLE_FLEET } from '@idunn/authority';
-import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed, RegionRequest } from '@idunn/client';
+import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
 import { forgetRegionKeys, noteLeft, readLeft } from '@idunn/replication/packages';
@@ -9,7 +9,7 @@ import { backUpMoment } from '../backups/from-region.ts';
 import { enter, invite } from './enter.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { serviceOfOperation } from './homes.ts';
-import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
+import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 import { type RegionNews, tell } from './news.ts';
 import { ownRelations } from './relations.ts';
 import { confirmFreeze } from './restrictions/confirm.ts';
@@ -22,7 +22,7 @@ import { LAST_COPY_MS } from './settings.ts';
 export async function act(
   deps: RegionDeps,
   slot: MembershipSlot,
-  request: RegionRequest,
+  request: MemberRequest,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<ApiReply<'askRegion'>>> {

@@ -14,6 +14,10 @@ const invitationSchema = z.object({
   ]),
   key: z.string().refine(isRegionKey),
   autoScalingGroup: z.string().optional(),
+  /** The IP address of the member that invites. An older Idunn ignores this and the following fields. */
+  peer: z.string().optional(),
+  bucketCa: z.string().nullish(),
+  acme: z.object({ directory: z.string(), contact: z.string().nullable(), ca: z.string().nullable() }).optional(),
 });
 
 /** All that a machine needs to join. */

@@ -57,6 +57,7 @@ export async function composeRegion(deps: RegionDeps, settings: RegionSettings):
     records: memberRecords(context),
     drivers: {
       ...drivers,
+      fetchImage: host.region.fetchImage,
       acme: host.region.certificates,
       router: { reloadCertificates: () => host.certificates.reload() },
     },

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { hostname } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 import type { RegionJoined, RegionRequest } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
@@ -25,7 +25,9 @@ import {
   readCredentialsFile,
 } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
-import { codeOf, readCode } from './code.ts';
+import { findAddress } from './address.ts';
+import { acmeSettings, adoptAcme, readCaFile, writeCaFile } from './authorities.ts';
+import { codeOf, type Invitation, readCode } from './code.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { awsOf, confirmedApplicant } from './identity.ts';
 import { withSection } from './section.ts';
@@ -33,7 +35,7 @@ import { bucketSettings } from './settings.ts';
 
 type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
 
-interface Wish extends Pick<BucketSettings, 'url' | 'credentials'> {
+interface Wish extends Pick<BucketSettings, 'url' | 'credentials'>, Pick<Invitation, 'peer' | 'bucketCa' | 'acme'> {
   readonly name: string;
   /** `null` if this machine creates the region. */
   readonly key: RegionKey | null;
@@ -49,16 +51,22 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const { state } = context.directories;
   const wish = wishOf(request, fleet.id, fleet.region);
   if (!wish.ok) return wish;
-  const { name, url, credentials, autoScalingGroup } = wish.value;
+  const { name, url, credentials, autoScalingGroup, peer, bucketCa, acme } = wish.value;
   const location = parseBucketUrl(url);
   if (!location.ok) return location;
-  const address = regionAddress(request.address);
-  if (address === null) return badAddress(`${request.address} is no IP address of a private network.`);
+  const given = request.address === 'auto' ? fleet.region?.address : request.address;
+  const found = given === undefined ? findAddress(networkInterfaces(), peer) : ok(given);
+  if (!found.ok) return found;
+  const address = regionAddress(found.value);
+  if (address === null) return badAddress(`${found.value} is no IP address of a private network.`);
   const file =
     credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
   const named = request.machine ?? fleet.region?.machine;
   const machine = named === undefined ? await defaultName(context, wish.value) : ok(named);
   if (!machine.ok) return machine;
+  const takesCa = bucketCa && request.caFile === undefined && fleet.region === undefined;
+  const caFile = takesCa ? await writeCaFile(context, 'bucket', bucketCa) : ok(request.caFile);
+  if (!caFile.ok) return caFile;
   const change = await changeFleetFile(context.fleet.directory, (text) =>
     withSection(text, {
       name,
@@ -66,8 +74,8 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
       bucket: url,
       credentials_file: file,
       credentials: file === null ? 'instance-role' : null,
-      ...(request.caFile === undefined ? {} : { ca_file: request.caFile }),
-      address: request.address,
+      ...(caFile.value === undefined ? {} : { ca_file: caFile.value }),
+      address: found.value,
       ...(autoScalingGroup === undefined ? {} : { auto_scaling_group: autoScalingGroup }),
     }),
   );
@@ -98,6 +106,8 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const written = await change.value.write();
   if (!written.ok) return written;
   await context.fleet.read();
+  const adopted = acme === undefined ? ok(null) : await adoptAcme(context, acme);
+  if (!adopted.ok) return adopted;
   const code = request.action === 'init' ? await invite(context, settings) : ok(null);
   if (!code.ok) return code;
   const where = { name, machine: settings.machine, address, bucket: url, file: change.value.file };
@@ -111,15 +121,17 @@ export async function invite(context: DaemonContext, settings: RegionSettings): 
   if (!key.ok) return key;
   const read = credentials === 'instance-role' ? ok(credentials) : await readCredentialsFile(credentials.file);
   if (!read.ok) return read;
-  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup }));
+  const authorities = { bucketCa: await readCaFile(settings.caFile), acme: await acmeSettings(context) };
+  const peer = addressOf(settings.address).host;
+  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup, peer, ...authorities }));
 }
 
 function wishOf(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
   if (request.action === 'join') {
     const read = readCode(request.code);
     if (!read.ok) return read;
-    const { name, bucket, credentials, key, autoScalingGroup } = read.value;
-    return ok({ name, url: bucket, credentials, key, autoScalingGroup });
+    const { bucket, autoScalingGroup, ...rest } = read.value;
+    return ok({ ...rest, url: bucket, autoScalingGroup });
   }
   const given = request.credentials ?? present?.credentials;
   if (given === undefined) return refused(refusal('bucket-credentials-unusable', 'No key was given.'));

@@ -1,9 +1,10 @@
-import { flipsOf, servedSite } from '@idunn/authority';
+import { admissionsSinceMove, flipsOf, servedSite } from '@idunn/authority';
 import type { MemberRecords } from '@idunn/replication/packages';
 import type { DaemonContext } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
-import { listRecords, readRecord, readStaticPlan } from '../records.ts';
+import { listRecords, readPlans, readRecord, readStaticPlan } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
+import { acmeSettings, adoptAcme } from './authorities.ts';
 
 export const memberRecords = (context: DaemonContext): MemberRecords => ({
   hasTarget: async (service) => (await readRecord(context.store, 'target', service)) !== null,
@@ -15,6 +16,15 @@ export const memberRecords = (context: DaemonContext): MemberRecords => ({
     const plan = site && (await readStaticPlan(context.store, site.plan));
     return plan && { plan, activation: undefined };
   },
+  async admittedSinceMove(service) {
+    const record = await readRecord(context.store, 'target', service);
+    const recent = record?.admitted ? admissionsSinceMove(record) : [];
+    const plans = await readPlans(context.store, recent);
+    return recent.flatMap(({ plan: digest, release }) => {
+      const plan = plans[digest];
+      return plan === undefined ? [] : { plan, release };
+    });
+  },
   plan: async (digest) => (await readRecord(context.store, 'plan', digest))?.plan ?? null,
   async releasesRun(service) {
     const record = await readRecord(context.store, 'target', service);
@@ -22,4 +32,6 @@ export const memberRecords = (context: DaemonContext): MemberRecords => ({
     return [...sealed, ...(record === null ? [] : flipsOf(record))].map(({ release }) => release);
   },
   admitBindings: () => admitBindings(context),
+  acmeSettings: () => acmeSettings(context),
+  adoptAcme: (settings) => adoptAcme(context, settings),
 });

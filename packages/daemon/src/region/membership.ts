@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { EngineApi, HomePort, Requester } from '@idunn/authority';
-import type { DeepReadonly, RegionAnswer, RegionEventAnswer, RouteMaintenance } from '@idunn/client';
+import type { DeepReadonly, RegionAnswer, RegionEventAnswer, RegionRequest, RouteMaintenance } from '@idunn/client';
 import type { RegionTraffic } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
@@ -14,6 +14,9 @@ import type { Lives } from '../api/lives.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Peers } from './peers.ts';
+
+/** `add-service` edits bindings and deploys, which needs the whole API. */
+export type MemberRequest = Exclude<RegionRequest, { action: 'add-service' }>;
 
 export interface RegionDeps {
   readonly context: DaemonContext;

@@ -14,6 +14,7 @@ function bench(changes: Partial<MovesApi> = {}, sealing: Promise<unknown> = Prom
     return Promise.resolve(ok(answer));
   };
   const moves: MovesApi = {
+    retainPrevious: async () => undefined,
     read: () => Promise.reject(new Error('the disk is full')),
     prepare: async (_target, seal) => {
       await seal();

@@ -1,12 +1,12 @@
 import { type HomePort, type Requester, WHOLE_FLEET } from '@idunn/authority';
-import type { DeepReadonly, DoctorCheck, RegionAnswer, RegionRequest } from '@idunn/client';
+import type { DeepReadonly, DoctorCheck, RegionAnswer } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../api/serve.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import type { MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
+import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from './membership.ts';
 
 /** The region operations that the API exposes. */
-export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'doctor'> &
+export type RegionParts = Pick<RegionSlot, 'view' | 'look' | 'act' | 'fetchPrevious' | 'doctor'> &
   Partial<Pick<RegionSlot, 'forwarder' | 'lives' | 'setMaintenance'>>;
 
 /** Retry interval for a region that cannot be opened, e.g. because a file is missing. */
@@ -108,8 +108,15 @@ export class RegionSlot implements MembershipSlot {
     return open.ok ? ok(await open.value.look()) : open;
   }
 
-  async act(request: RegionRequest, by: Requester, signal: AbortSignal): Promise<Outcome<ApiReply<'askRegion'>>> {
+  async act(request: MemberRequest, by: Requester, signal: AbortSignal): Promise<Outcome<ApiReply<'askRegion'>>> {
     return (await import('./actions.ts')).act(this.#deps(), this, request, by, signal);
+  }
+
+  async fetchPrevious(service: string, to: string | null): Promise<Outcome<unknown>> {
+    const membership = this.#membership;
+    return membership === null
+      ? ok(null)
+      : (await import('./rollback.ts')).fetchPrevious(this.#deps(), membership, service, to);
   }
 
   async doctor(): Promise<readonly DoctorCheck[]> {

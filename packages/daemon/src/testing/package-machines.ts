@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, SAMPLE_BUILD } from '@idunn/authority/testing';
-import { createAcmeDriver, readSecret } from '@idunn/drivers';
+import { createAcmeDriver, createGitSource, readSecret } from '@idunn/drivers';
 import {
   type Digest,
   digestBytes,
@@ -15,6 +15,7 @@ import {
   seen,
   systemClock,
   systemTimers,
+  TOOL_PROGRAMS,
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { BlobBucket, SealedRef } from '@idunn/region';
@@ -98,12 +99,12 @@ export function put(file: string, content: string | Buffer, mode = 0o600): void 
   writeFileSync(file, content, { mode });
 }
 
-function sourceOf(stages: string): SourcePort {
+function sourceOf(stages: string, recipeText: () => string): SourcePort {
   return {
     resolve: async ({ origin, commit, minimumRevision }) => {
       const facts = { ...SAMPLE_BUILD.plan.source, origin, minimumRevision, commit: commit ?? '1'.repeat(40) };
-      const recipe = Buffer.from(RECIPE).toString('base64');
-      return ok({ facts: { ...facts, recipeDigest: digestBytes(RECIPE) }, recipe, fetchMs: 0 });
+      const recipe = Buffer.from(recipeText()).toString('base64');
+      return ok({ facts: { ...facts, recipeDigest: digestBytes(recipeText()) }, recipe, fetchMs: 0 });
     },
     async stage(_target, { commit }, stage) {
       const app = join(stagePaths(stages, stage).tree, 'app');
@@ -133,6 +134,7 @@ export interface PackageMachine {
 export class PackageMachines {
   members: ReturnType<PackagesOptions['members']> = [];
   claims: ReturnType<PackagesOptions['claims']> = [];
+  recipe = RECIPE;
   readonly key = createRegionKey();
   readonly #t: TestContext;
   readonly #bucket: BlobBucket;
@@ -188,8 +190,13 @@ export class PackageMachines {
       uid: machine.user.uid,
       fleet: () => context.fleet.last.fleet,
       directories,
-      source: sourceOf(stagesDirectory(directories.cache)),
+      source: sourceOf(stagesDirectory(directories.cache), () => this.recipe),
       runner: { endAll: async () => undefined } as unknown as LocalReleaseOptions['runner'],
+      openInstaller: async () => ({
+        resolve: async () => ok({ version: `3.12.${name.at(-1)}`, packages: [] }),
+        install: async (_tool, draft) =>
+          ok(TOOL_PROGRAMS.python.map((one) => put(join(draft, 'programs', one), name, 0o755))),
+      }),
       key: authority.signingKey,
       signer: async (target) => {
         const { keyId, publicKey } = must(await keyring.signer(target)).record;
@@ -206,6 +213,14 @@ export class PackageMachines {
       members: () => this.members,
       claims: () => this.claims,
       drivers: {
+        source: createGitSource({
+          git: '/usr/bin/git',
+          cache: join(directories.cache, 'git'),
+          stages: stagesDirectory(directories.cache),
+          pushes: join(directories.state, 'pushes'),
+          clock: machine.clock,
+        }),
+        fetchImage: async () => ok(null),
         mover: () => loadReleaseMover(local),
         readSecret: (secret) => readSecret(secret, { ...sources, carried: (one) => packagedIn(context).secret(one) }),
         acme: createAcmeDriver(directories.state, machine.timers),

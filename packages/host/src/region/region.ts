@@ -1,6 +1,6 @@
 import type { AcmeDriver } from '@idunn/drivers';
-import type { Refusal } from '@idunn/kernel';
-import type { ReleaseMover } from '@idunn/release';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
+import type { AnyPlan, ReleaseMover } from '@idunn/release';
 import type { AssembleBackup } from '../backups/port.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import { releaseStrayRouter } from './stray-router.ts';
@@ -13,12 +13,13 @@ export interface HostRegion {
   /** Reads and stores certificates with their keys, which travel with a service. */
   readonly certificates: Pick<AcmeDriver, 'text' | 'take'>;
   readonly mover: () => Promise<ReleaseMover>;
+  readonly fetchImage: (plan: AnyPlan, release: Digest) => Promise<Outcome<unknown>>;
   readonly assembleBackup: AssembleBackup;
 }
 
 export const createRegionHost = (
   { router, routes, acme }: TrafficDrivers,
-  files: Pick<HostRegion, 'mover' | 'assembleBackup'>,
+  files: Pick<HostRegion, 'mover' | 'fetchImage' | 'assembleBackup'>,
 ): HostRegion => ({
   ...files,
   openTraffic: (options) => createTraffic({ ...options, router: router.driver, front: routes.region }),

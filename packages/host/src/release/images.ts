@@ -1,5 +1,12 @@
-import { ok, refused } from '@idunn/kernel';
-import { containerOf, inLocalContainer, podContractOf, projectOf, type ReleasePort } from '@idunn/release';
+import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
+import {
+  type AnyPlan,
+  containerOf,
+  inLocalContainer,
+  podContractOf,
+  projectOf,
+  type ReleasePort,
+} from '@idunn/release';
 import type { Containers } from '../runtime/containers.ts';
 
 const REHEARSED_HERE = 'Idunn rehearses a service with a database in a container on its own machine.';
@@ -30,3 +37,12 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
     await containers.collectImages();
   },
 });
+
+/** Fetches the image of a release that another machine sealed, so that a failover waits for no registry. */
+export async function fetchImage(
+  containers: Containers,
+  { launch }: AnyPlan,
+  release: Digest,
+): Promise<Outcome<unknown>> {
+  return launch?.program.kind === 'image' ? (await containers.images()).ensure(release, launch) : ok(null);
+}

@@ -1,6 +1,7 @@
 import { createSandboxFinder, findBubblewrap, publicSigner, withBuildLogs } from '@idunn/drivers';
-import { type Clock, ownUser, unknown } from '@idunn/kernel';
+import { type Clock, type Digest, type Outcome, ok, ownUser, unknown } from '@idunn/kernel';
 import {
+  type AnyPlan,
   createDigestMemo,
   createHost,
   createLocalReleaseService,
@@ -13,7 +14,7 @@ import {
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
 import { withArchitecture } from './architecture.ts';
-import { withImages } from './images.ts';
+import { fetchImage, withImages } from './images.ts';
 import { createTools } from './tools.ts';
 
 /** Creates the service that builds, seals and installs releases on this machine. */
@@ -51,6 +52,8 @@ export function createReleases(
     tools,
     facts: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     mover: () => loadReleaseMover(options),
+    fetchImage: async (plan: AnyPlan, sealed: Digest): Promise<Outcome<unknown>> =>
+      linux === undefined ? ok(null) : fetchImage(linux.containers, plan, sealed),
   };
 }
 

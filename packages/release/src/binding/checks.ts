@@ -23,7 +23,7 @@ import { checkWorkloadGrants } from './workload-grants.ts';
 function checkImagePlace(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   const { source, workload = { driver: 'container' }, replicas = 1 } = binding;
   const places = source?.image === undefined ? [] : placesOfBinding({ ...binding, workload, replicas });
-  const message = 'source.image: a ready-made image needs one machine and the built-in router';
+  const message = 'source.image: a ready-made image needs the built-in router';
   return cellFaults(
     refusedCell('image-source', places),
     document,

@@ -10,6 +10,7 @@ import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { planDigest } from '../plan/compile.ts';
 import type { HostPort } from '../ports/host-port.ts';
+import type { ToolPort } from '../ports/tool-port.ts';
 import { abridged } from '../seal/long-lists.ts';
 import { NOTHING_OBSERVED, signedProvenance } from '../seal/provenance.ts';
 import { buildDigest, sealRelease } from '../seal/seal.ts';
@@ -19,6 +20,7 @@ import { stageId, stagePaths } from '../source/stage-paths.ts';
 import { type Archive, ArchiveReader, BrokenArchive, packArchive } from './archive.ts';
 import { holdDocuments, packDocuments } from './documents.ts';
 import { relocatePlan, relocationQuestions } from './relocate.ts';
+import { installCarriedTools } from './tools.ts';
 
 /** A build that another machine sealed. */
 export interface ArrivingBuild {
@@ -34,7 +36,7 @@ export interface ReleaseMover {
   record(release: Digest): Promise<SealedRelease | null>;
   /** Verifies a release against its record and returns its bytes. */
   pack(release: Digest): Promise<Outcome<Archive>>;
-  /** Adapts another machine's plan to this machine. A refusal names what this machine lacks. */
+  /** Adapts another machine's plan to this one, and installs its languages. A refusal names what is lacking. */
   relocate(plan: AnyPlan, bound: BindingDocument): Promise<Outcome<AnyPlan>>;
   /** Whether this machine's interpreters and signer still match a plan. */
   fits(plan: AnyPlan): Promise<boolean>;
@@ -51,11 +53,13 @@ export interface MoverOptions {
   readonly machine: string;
   readonly directories: Pick<Directories, 'cache' | 'releases'>;
   readonly host: HostPort;
+  readonly tools: ToolPort;
   readonly key: SigningKey;
   readonly clock: Clock;
 }
 
-export function createReleaseMover({ fleet, machine, directories, host, key, clock }: MoverOptions): ReleaseMover {
+export function createReleaseMover(options: MoverOptions): ReleaseMover {
+  const { fleet, machine, directories, host, tools, key, clock } = options;
   const scratchOf = (target: string): string => join(directories.cache, 'arriving', target);
   const fingerprints = fingerprintsDirectory(directories.cache);
   const storeOver = (stages: string) => createReleaseStore({ directory: directories.releases, stages, fingerprints });
@@ -78,6 +82,7 @@ export function createReleaseMover({ fleet, machine, directories, host, key, clo
     if (!installed.ok && installed.refusal.code === 'stage-mismatch') throw new BrokenArchive('a file differs');
     if (!installed.ok) return installed;
     await releases.remember(sealed.value.plan, sealed.value.release);
+    if (plan.tools !== undefined) await tools.usedBy(sealed.value.release, plan.tools);
     return ok(abridged(sealed.value));
   };
 
@@ -93,6 +98,8 @@ export function createReleaseMover({ fleet, machine, directories, host, key, clo
         return sealed.ok ? ok(packArchive(root, sealed.value.artifacts)) : sealed;
       }),
     async relocate(plan, bound) {
+      const installed = await installCarriedTools(tools, directories.releases, plan, bound.binding);
+      if (!installed.ok) return installed;
       const relocation = { plan, bound, fleet: fleet(), machine };
       return relocatePlan(relocation, await host.look(relocationQuestions(relocation)));
     },

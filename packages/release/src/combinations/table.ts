@@ -124,17 +124,13 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     server:
       'Its data stays on one machine, and so must its app: take [region] out of the binding. ' +
       'Or back the app up, and restore it into a PostgreSQL server that every machine reaches.',
-    tools: OWN_LANGUAGE,
     firewall: 'Open the port on every machine of the region yourself.',
     rollout: NO_REGION,
     replicas: NO_REGION,
     sleep: STAY_AWAKE,
     'shared-writers': `${ONE_WRITER} Or take [region] out.`,
     mysql: NO_REGION,
-    links: 'Declare a [[dependency]] in the recipe, or call the other service by its domain.',
     previews: NO_REGION,
-    // Its stores follow from the plan that served last, which only one machine has.
-    'image-source': NO_REGION,
     signer: 'Take [signer] out of the binding.',
     roots: NO_ROOTS,
   },

@@ -124,11 +124,11 @@ test('a link to nothing is refused, and so is a rollback to a link that was take
   assert.deepEqual([withdrawn(app()), withdrawn(app('', 'info'))], [[], ['link']]);
 });
 
-test('a link from or to a service of a region is refused, with what to use instead', () => {
+test('a link needs both services in the region, or neither', () => {
   const [regional, moving] = [app(`${LINK}[region]`), provider(`${ROUTE}[region]`)];
-  for (const other of [moving, provider()]) {
-    assert.match(refusalOf(compile(regional, [other])).remedy, /Declare a \[\[dependency]]/);
-  }
+  assert.ok(compile(regional, [moving]).ok);
+  assert.match(refusalOf(compile(regional, [provider()])).remedy, /Give both bindings \[region]/);
+  assert.match(refusalOf(compile(regional, [provider('[region]')])).remedy, /Add a \[route]/);
   assert.match(refusalOf(compile(app(), [moving])).remedy, /call it by its domain/);
 });
 

@@ -2,7 +2,7 @@ import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
-import { placesOfBinding } from '../combinations/places.ts';
+import { PLACES, placesOfBinding } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -35,15 +35,25 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       { ...faultAt(document, [...at, field], code, `link.${name}: ${why}`), remedy },
     ];
     const cell = refusedCell('links', placesOfBinding(binding));
-    if (cell !== null) return cellFaults(cell, document, at, 'feature-not-yet-supported', 'links in a region');
+    if (cell !== null)
+      return cellFaults(cell, document, at, 'feature-not-yet-supported', `links: not with ${PLACES[cell.place]}`);
     const theirs = service === binding.target ? binding : fleet.bindings.get(service)?.binding;
     if (theirs === undefined) {
-      const remedy = `Correct the name, or add the binding of ${service}.`;
+      const later = binding.region ? ' If another machine runs it, its binding comes here within a minute.' : '';
+      const remedy = `Correct the name, or add the binding of ${service}.${later}`;
       return not('service', 'provider-missing', `the fleet has no valid binding for ${service}`, remedy);
     }
-    if (isStaticBinding(theirs) || theirs.region !== undefined) {
-      const why = `${service} is a static site or a service of a region, which cannot be linked to`;
+    if (isStaticBinding(theirs)) {
+      const why = `${service} is a static site, which cannot be linked to`;
       return not('service', 'invalid-value', why, 'Take the link out, and call it by its domain.');
+    }
+    if ((theirs.region === undefined) !== (binding.region === undefined)) {
+      const why = `only one of ${binding.target} and ${service} is in the region, and could move away from the other`;
+      return not('service', 'invalid-value', why, 'Give both bindings [region], or call it by its domain.');
+    }
+    if (theirs.region !== undefined && theirs.route === undefined && theirs !== binding) {
+      const why = `the other machines of the region reach ${service} only through a route`;
+      return not('service', 'invalid-value', why, `Add a [route] to the binding of ${service}.`);
     }
     if (!admitsLink(theirs, binding, name)) {
       const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;

@@ -17,10 +17,6 @@ export function checkRegion(fleet: Fleet, { binding, document }: BindingDocument
     const message = 'region: [signer] names a key of this machine, and every machine has a signer of its own';
     return cellFaults(cell, document, ['region'], 'service-immovable', message, document.place(['signer']));
   }
-  if (binding.tools?.[0] !== undefined) {
-    const message = 'region: the other machines would not install the tools';
-    return cellFaults(refusedCell('tools', ['region']), document, ['region'], 'service-immovable', message);
-  }
   if (binding.previews !== undefined) {
     const message = 'region: previews run on one machine, and the service could move away from them';
     return cellFaults(refusedCell('previews', ['region']), document, ['previews'], 'service-immovable', message);

@@ -24,6 +24,7 @@ import type { OpenRegistry } from '../ports/registry-port.ts';
 import type { ReleaseService } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
+import type { ToolPort } from '../ports/tool-port.ts';
 import { createPrebuiltFiles } from '../prebuilt/files.ts';
 import { createToolStore, type ToolStoreOptions } from '../tools/store.ts';
 import { judgePackage } from '../trust/judge.ts';
@@ -96,11 +97,34 @@ export function localPackages(
   return createPackageSource({ releases, stages: stagesDirectory(cache), clock, open, judge });
 }
 
+const toolStores = new WeakMap<LocalReleaseOptions, ToolPort>();
+
+/** The release service and the mover share one store, so that their installations take turns. */
+function toolsOf(options: LocalReleaseOptions): ToolPort {
+  const tools =
+    toolStores.get(options) ??
+    createToolStore({
+      releases: options.directories.releases,
+      clock: options.clock,
+      inBackground: options.inBackground,
+      openInstaller:
+        options.openInstaller ??
+        (async (work, { network }, signal) =>
+          (await import('../tools/installer.ts')).openInstaller(work, { ...options.environment, ...network }, signal)),
+    });
+  toolStores.set(options, tools);
+  return tools;
+}
+
 /** Loads the mover's code on the first call. Only a machine in a region calls this. */
 export async function loadReleaseMover(options: LocalReleaseOptions): Promise<ReleaseMover> {
   const { createReleaseMover } = await import('../carry/mover.ts');
   const { digests = createDigestMemo(options.clock), uid, signer, machineFacts } = options;
-  return createReleaseMover({ ...options, host: createHost({ digests, uid, signer, ...machineFacts }) });
+  return createReleaseMover({
+    ...options,
+    tools: toolsOf(options),
+    host: createHost({ digests, uid, signer, ...machineFacts }),
+  });
 }
 
 /** Creates the release service on this machine's own disk. */
@@ -128,15 +152,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
       ids,
       ...(ca === undefined ? {} : { ca }),
     }),
-    tools: createToolStore({
-      releases: directories.releases,
-      clock,
-      inBackground: options.inBackground,
-      openInstaller:
-        options.openInstaller ??
-        (async (work, { network }, signal) =>
-          (await import('../tools/installer.ts')).openInstaller(work, { ...options.environment, ...network }, signal)),
-    }),
+    tools: toolsOf(options),
     prebuilt: createPrebuiltFiles({ directories, stages, clock, ca }),
     packages: options.packages ?? localPackages(options, NO_REGISTRY),
     images: options.images,

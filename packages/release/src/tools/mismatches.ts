@@ -53,7 +53,7 @@ function ofMachine(facts: VersionFacts, name: ToolName): string | null {
     ...(range === unmet.range ? [] : [writeVersion(name, unmet)]),
     `add "${name}" to tools in the binding`,
   ];
-  const canInstall = binding.node === OWN_NODE && binding.region === undefined;
+  const canInstall = binding.node === OWN_NODE;
   return (
     `${unmet.file} asks for ${name} ${unmet.range}, but the binding names ${path}, which runs ${name} ${version}. ` +
     `Name another program there.${canInstall ? ` Or let Idunn install it: ${steps.join(', and ')}.` : ''}`

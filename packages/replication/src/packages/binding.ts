@@ -68,7 +68,10 @@ export async function placeRelatedBinding(options: PackagesOptions, service: str
   const manifest = release === undefined ? null : await keptManifest(directories.state, service, release);
   if (manifest === null || isStaticPlan(manifest.plan)) return;
   const own = fleet.last.fleet.bindings.get(service);
-  const isRelated = manifest.plan.capabilities.length > 0 || manifest.plan.graph !== undefined;
+  const isLinked = [...fleet.last.fleet.bindings.values()].some(
+    ({ binding: { region, link = {} } }) => region && Object.values(link).some((one) => one.service === service),
+  );
+  const isRelated = isLinked || manifest.plan.capabilities.length > 0 || manifest.plan.graph !== undefined;
   // The old binding of a former provider would keep granting its capabilities and credentials here (I11).
   const wasProvider = own !== undefined && own.binding.capabilities.length > 0;
   if (!isRelated && !wasProvider) return;

@@ -4,6 +4,13 @@ import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
 import { filesOf, keepText, readText } from './files.ts';
 import { derivedKey, type RegionKey, readRegionKeys } from './region-key.ts';
 
+export interface LiveVersion {
+  /** `null` for a release from before the service entered the region. */
+  readonly package: Digest | null;
+  /** What `up --ref` takes to build it again. */
+  readonly ref: string;
+}
+
 /**
  * The secrets and certificates that a service needs in addition to its package. Only the region may read them, and only
  * the service's home writes them.
@@ -14,6 +21,8 @@ export interface Bundle extends SentSecrets {
   readonly by: string;
   /** The packages that the home has verified. */
   readonly packages: readonly Digest[];
+  /** The live version and the one before. An older home leaves them out. */
+  readonly versions?: readonly LiveVersion[];
   /** `value` in base64. */
   readonly secrets: readonly { name: string; source: Digest; isStored: boolean; value: string }[];
   /** Certificates from files, each with its key. */

@@ -3,10 +3,13 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
+import { listPacks, packsOf } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
+import { fetchManifest } from './fetch.ts';
 import { filesOf, hexOf, namesIn, readText } from './files.ts';
 import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from './inventory.ts';
 import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
+import { liveVersions } from './versions.ts';
 
 /**
  * Deletes packages that are not among the most recently used and whose release no rollback could need. The engine
@@ -46,11 +49,18 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   const { held } = await readInventory(context.directories.state, service);
   const isRemoved = claim.wanted === 'removed';
   const needed = new Set<string>();
-  for (const release of isRemoved ? [] : [claim.release, ...held.map((one) => one.package)]) {
+  const packs = await listPacks(options, service);
+  if (!packs.ok) return packs;
+  // The version before the live one may have run on another machine.
+  const live = isRemoved ? [] : (await liveVersions(options, service)).flatMap((one) => one.package ?? []);
+  for (const release of live) await fetchManifest(options, service, release);
+  for (const release of isRemoved ? [] : [claim.release, ...live, ...held.map((one) => one.package)]) {
     const text = await readText(filesOf(context.directories.state, service).manifest(release));
     // Without the manifest, the package's build is unknown, so delete nothing (I10).
     if (text === null) return ok(null);
-    needed.add(PACKAGE_KEYS.build(service, manifestIn(text).build)).add(PACKAGE_KEYS.documents(service, release));
+    const { build, plan } = manifestIn(text);
+    for (const { key } of packsOf(packs.value, plan.source.commit)) needed.add(key);
+    needed.add(PACKAGE_KEYS.build(service, build)).add(PACKAGE_KEYS.documents(service, release));
   }
   const beforeMs = context.machine.clock.wallMs() - keepMs;
   for (const prefix of [PACKAGE_KEYS.builds(service), ...(isRemoved ? [PACKAGE_KEYS.manifests(service)] : [])]) {

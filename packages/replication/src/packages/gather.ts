@@ -4,6 +4,7 @@ import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
 import type { PackagesOptions } from './context.ts';
 import { type HeldPackage, readInventory } from './inventory.ts';
+import { liveVersions } from './versions.ts';
 
 type Content = Omit<Bundle, 'stamp' | 'by'>;
 
@@ -63,5 +64,12 @@ export async function gatherBundle(
   const earlier = carried === null ? [] : [carried.bundle, unconfirmed ?? carried.bundle];
   const removed = removedSecrets(earlier, [...stored.map(({ name }) => name), ...storedNames({ secrets })]);
   const certificates = await gatherCertificates(options, plans, carried);
-  return { packages, secrets: sorted, ...(removed.length > 0 && { removed }), ...certificates };
+  const versions = await liveVersions(options, service);
+  return {
+    packages,
+    ...(versions.length > 0 && { versions }),
+    secrets: sorted,
+    ...(removed.length > 0 && { removed }),
+    ...certificates,
+  };
 }

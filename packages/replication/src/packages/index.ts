@@ -2,7 +2,7 @@ export { isEdited } from './binding.ts';
 export { type PackagesOptions, required } from './context.ts';
 export { keptManifest } from './fetch.ts';
 export { openManifest, PACKAGE_KEYS } from './manifest.ts';
-export type { MemberRecords } from './member.ts';
+export type { CarriedAcme, MemberRecords } from './member.ts';
 export { packagedIn } from './packaged.ts';
 export { createPackages, lacking, type PackageService } from './packages.ts';
 export type { RegionPackages } from './port.ts';

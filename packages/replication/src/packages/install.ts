@@ -3,10 +3,11 @@ import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idu
 import { type AnyPlan, hasOwnUser, isStaticPlan, rebasedPlan, type SealedRelease } from '@idunn/release';
 import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
+import { downloadCommit } from './commits.ts';
 import { isHome, type PackagesOptions, required, unreachable } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
 import { makeStateRoot } from './files.ts';
-import { changeInventory, type HeldPackage, readInventory, withFirst } from './inventory.ts';
+import { changeInventory, type HeldPackage, readInventory, withFirst, withSecond } from './inventory.ts';
 import { PACKAGE_KEYS, type PackageManifest } from './manifest.ts';
 import type { LocalPackage } from './port.ts';
 
@@ -34,21 +35,63 @@ export async function installPackage(
 
   const manifest = await fetchManifest(options, service, release);
   if (!manifest.ok) return manifest;
-  const plan = await planHere(options, manifest.value);
-  if (!plan.ok) return plan;
-  const note = (sealed: Digest, isWhole: boolean): Promise<void> => {
-    const releases = [...new Set([sealed, ...(known?.releases ?? [])])];
-    const one: HeldPackage = { package: release, plan: plan.value, releases, isWhole };
-    return changeInventory(state, service, (inventory) => withFirst(inventory, one));
-  };
-  const sealed = await seal(options, manifest.value, plan.value, present, (digest) => note(digest, false));
+  const note = (one: HeldPackage): Promise<void> => changeInventory(state, service, (all) => withFirst(all, one));
+  const sealed = await sealHere(options, manifest.value, { package: release, releases: known?.releases ?? [] }, note);
   if (!sealed.ok) return sealed;
-  const documents = await fetchDocuments(options, plan.value, release, sealed.value.release);
-  if (!documents.ok) return documents;
   const placed = await placeBinding(options, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
   if (!placed.ok) return placed;
-  await note(sealed.value.release, true);
-  return ok({ plan: plan.value, release: sealed.value });
+  await prepareDeployments(options, manifest.value);
+  await note(sealed.value.held);
+  return ok(sealed.value.local);
+}
+
+/** Installs a package for a rollback. The live one stays first in the inventory, and keeps its binding. */
+export async function installEarlier(
+  options: PackagesOptions,
+  service: string,
+  release: Digest,
+): Promise<Outcome<LocalPackage>> {
+  const { state } = options.context.directories;
+  const manifest = await fetchManifest(options, service, release);
+  if (!manifest.ok) return manifest;
+  const known = (await readInventory(state, service)).held.find((one) => one.package === release);
+  const note = (one: HeldPackage): Promise<void> => changeInventory(state, service, (all) => withSecond(all, one));
+  const sealed = await sealHere(options, manifest.value, { package: release, releases: known?.releases ?? [] }, note);
+  if (!sealed.ok) return sealed;
+  await prepareDeployments(options, manifest.value);
+  await note(sealed.value.held);
+  return ok(sealed.value.local);
+}
+
+/** Seals a package's build under this machine's plan. `note` records the intent, and the caller records `held`. */
+async function sealHere(
+  options: PackagesOptions,
+  manifest: PackageManifest,
+  known: Pick<HeldPackage, 'package' | 'releases'>,
+  note: (intent: HeldPackage) => Promise<void>,
+): Promise<Outcome<{ readonly local: LocalPackage; readonly held: HeldPackage }>> {
+  const plan = await planHere(options, manifest);
+  if (!plan.ok) return plan;
+  const heldAs = (sealed: Digest, isWhole: boolean): HeldPackage => {
+    const releases = [...new Set([sealed, ...known.releases])];
+    return { package: known.package, plan: plan.value, releases, isWhole };
+  };
+  const [last] = known.releases;
+  const present = last === undefined ? null : await (await options.drivers.mover()).record(last);
+  const sealed = await seal(options, manifest, plan.value, present, (digest) => note(heldAs(digest, false)));
+  if (!sealed.ok) return sealed;
+  const documents = await fetchDocuments(options, plan.value, known.package, sealed.value.release);
+  if (!documents.ok) return documents;
+  return ok({ local: { plan: plan.value, release: sealed.value }, held: heldAs(sealed.value.release, true) });
+}
+
+/** Brings what only a later deployment needs. A failure must not stop a failover, and that deployment reports it. */
+async function prepareDeployments(options: PackagesOptions, { plan, acme }: PackageManifest): Promise<void> {
+  for (const outcome of [await downloadCommit(options, plan), acme && (await options.records.adoptAcme(acme))]) {
+    if (outcome?.ok !== false) continue;
+    const fields = { part: 'packages', service: plan.target, because: outcome.refusal.reason };
+    options.context.log.error(fields, 'the service can run here, but cannot be deployed yet');
+  }
 }
 
 /** A policy judges a build from an OCI package by that package's documents. A failover must not need the registry. */

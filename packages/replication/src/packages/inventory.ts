@@ -49,6 +49,11 @@ export const withFirst = (inventory: Inventory, first: HeldPackage): Inventory =
   held: [first, ...inventory.held.filter((one) => one.package !== first.package)],
 });
 
+export const withSecond = (inventory: Inventory, second: HeldPackage): Inventory => ({
+  ...inventory,
+  held: inventory.held.filter((one) => one.package !== second.package).toSpliced(1, 0, second),
+});
+
 export const withBinding = (inventory: Inventory, binding: Digest): Inventory => ({
   ...inventory,
   bindings: [...new Set([binding, ...inventory.bindings])].slice(0, BINDINGS_KEPT),

@@ -12,8 +12,9 @@ import {
   verifyEnvelope,
 } from '@idunn/kernel';
 import type { Needs } from '@idunn/region';
-import { type AnyPlan, hostInterpreters, type Plan, traitsOf } from '@idunn/release';
+import { type AnyPlan, hostInterpreters, IMAGE_ORIGIN, type Plan, traitsOf } from '@idunn/release';
 import { hexOf } from './files.ts';
+import type { CarriedAcme } from './member.ts';
 
 /** A member's signed description of a release that it sealed. The digest of the signed bytes identifies the package. */
 export interface PackageManifest {
@@ -31,6 +32,8 @@ export interface PackageManifest {
   readonly binding: string;
   readonly build: Digest;
   readonly provenance: Digest;
+  /** For a route with certificates by ACME, so that a later home can renew them. */
+  readonly acme?: CarriedAcme;
 }
 
 const PAYLOAD_TYPE = 'application/vnd.idunn.package+json';
@@ -44,6 +47,8 @@ export const PACKAGE_KEYS = {
   build: (service: string, build: Digest): string => `builds/${service}/${hexOf(build)}`,
   /** The documents of the OCI package that a release came from. They are deleted like a build. */
   documents: (service: string, release: Digest): string => `builds/${service}/${hexOf(release)}.documents`,
+  /** The packs of pushed commits. They are deleted like a build too. */
+  commits: (service: string): string => `builds/${service}/commits/`,
 } as const;
 
 export const signManifest = (manifest: PackageManifest, key: SigningKey): string =>
@@ -78,12 +83,26 @@ export function openManifest(text: string, service: string, release: Digest): Ou
 /** The CPU architecture is listed among the interpreters, so that a member can report that it lacks it. */
 export const architectureNeed = (architecture: string): string => `arch:${architecture}`;
 
-/** A static release has neither a launch nor a state. */
-type PlanParts = Pick<Partial<Plan>, 'launch' | 'region' | 'state'>;
+/** A member up to that version takes this for a program that it lacks, and so is never chosen for the service. */
+export const NEWER_IDUNN = 'an Idunn newer than 0.2.0';
 
-export const needsOf = ({ launch, region, state = null }: PlanParts): Needs => ({
+/** A static release has neither a launch nor a state. */
+type PlanParts = Pick<Partial<Plan>, 'launch' | 'region' | 'state' | 'tools' | 'source' | 'graph'>;
+
+/** Leaves out the programs that a member installs itself. */
+function programsNeeded({ launch, tools = [], source, graph }: PlanParts): readonly string[] {
+  const hasLinks = graph?.dependencies.some(({ link }) => link !== undefined) === true;
+  const version = tools.length > 0 || source?.origin === IMAGE_ORIGIN || hasLinks ? [NEWER_IDUNN] : [];
+  if (launch === undefined) return version;
+  const paths = hostInterpreters(launch)
+    .map(({ path }) => path)
+    .filter((path) => !tools.some(({ directory }) => path.startsWith(`${directory}/`)));
+  return [architectureNeed(process.arch), ...paths, ...version];
+}
+
+export const needsOf = ({ launch, region, state = null, ...rest }: PlanParts): Needs => ({
   memoryBytes: launch?.limits.memoryBytes ?? 0,
-  interpreters: launch ? [architectureNeed(process.arch), ...hostInterpreters(launch).map(({ path }) => path)] : [],
+  interpreters: programsNeeded({ ...rest, ...(launch && { launch }) }),
   users: launch?.identity?.users.map(({ name }) => name) ?? [],
   warmCopies: region?.warmCopies ?? 0,
   group: region?.group ?? null,

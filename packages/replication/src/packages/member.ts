@@ -39,14 +39,48 @@ export interface MemberRecords {
   hasTarget(service: string): Promise<boolean>;
   /** What the daemon has admitted for the service, or `null`. */
   admitted(service: string): Promise<{ readonly plan: AnyPlan; readonly activation: string | undefined } | null>;
+  /** What was admitted since the service came to this machine, the latest first. Empty unless it runs here. */
+  admittedSinceMove(service: string): Promise<readonly { readonly plan: AnyPlan; readonly release: Digest }[]>;
   plan(digest: Digest): Promise<AnyPlan | null>;
   /** The releases that have run on this machine, and still have a record. */
   releasesRun(service: string): Promise<readonly Digest[]>;
   /** Makes the daemon read and accept the binding files. */
   admitBindings(): Promise<Outcome<unknown>>;
+  acmeSettings(): Promise<CarriedAcme | undefined>;
+  /** Writes `[acme]` into a fleet.toml that has none. */
+  adoptAcme(settings: CarriedAcme): Promise<Outcome<unknown>>;
+}
+
+/** The `[acme]` of one member, for another. `ca` is the text of its `ca_file`. */
+export interface CarriedAcme {
+  readonly directory: string;
+  readonly contact: string | null;
+  readonly ca: string | null;
+}
+
+type PackCommit = (
+  wanted: { readonly target: string; readonly commit: string; readonly known: readonly string[] },
+  use: (pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>,
+  signal: AbortSignal,
+) => Promise<Outcome<'kept'>>;
+
+/** The part of the Git driver that moves commits. */
+interface MemberSource {
+  readonly packPushed: PackCommit;
+  readonly packFetched: PackCommit;
+  hasPushed(target: string, commit: string): Promise<boolean>;
+  setPushedHead(target: string, commit: string): Promise<Outcome<unknown>>;
+  push(
+    push: { target: string; commit: string; minimumRevision: string; preview: boolean; limitBytes: number },
+    pack: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<Outcome<'kept'>>;
 }
 
 export interface MemberDrivers {
+  readonly source: MemberSource;
+  /** Gives the container engine the image of a release, if it has one. */
+  readonly fetchImage: (plan: AnyPlan, release: Digest) => Promise<Outcome<unknown>>;
   readonly mover: () => Promise<ReleaseMover>;
   readonly readSecret: (secret: SecretGrant) => Promise<Outcome<Buffer>>;
   /** Reads and stores the certificate of a name, in PEM. `take` returns whether it replaced the stored one. */

@@ -1,5 +1,5 @@
 import type { Digest } from '@idunn/kernel';
-import { boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
+import { type AnyPlan, boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
@@ -13,6 +13,8 @@ export interface PackagedFacts {
   secretNames(service: string): Promise<readonly string[]>;
   /** A route whose certificates came from another machine is served with this machine's copy of them. */
   route(service: string, route: RouteContract): Promise<RouteContract>;
+  /** The newest release of a service that another machine has run. `null` if none has. */
+  latest(service: string): Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
   /** Whether a release belongs to a retained package. */
   keeps(release: Digest): Promise<boolean>;
 }
@@ -60,6 +62,11 @@ export function packagedIn({
         return carried.bundle.pairs.some((one) => one.source === source) ? { certificate: file, key: file } : pair;
       });
       return { ...route, tls: { ...tls, certificates } };
+    },
+    async latest(service) {
+      if (bindings.get(service)?.binding.region === undefined || (await received(service)) === null) return null;
+      const last = (await readInventory(state, service)).held.find(({ isWhole }) => isWhole);
+      return last?.releases[0] === undefined ? null : { plan: last.plan, release: last.releases[0] };
     },
     async keeps(release) {
       for (const service of await namesIn(packagesDirectory(state))) {

@@ -2,12 +2,13 @@ import { basename, dirname } from 'node:path';
 import { type Digest, findProgram, type Outcome, ok, within } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
 import { createLanes, explicitWaits, parseBinding, rebased, withMoveHold } from '@idunn/release';
-import { readCarried } from './carried.ts';
+import { type LiveVersion, readCarried } from './carried.ts';
+import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';
 import { fetchManifest, keptManifest } from './fetch.ts';
-import { installPackage } from './install.ts';
+import { installEarlier, installPackage } from './install.ts';
 import { readInventory } from './inventory.ts';
-import { architectureNeed } from './manifest.ts';
+import { architectureNeed, NEWER_IDUNN } from './manifest.ts';
 import { packagedIn } from './packaged.ts';
 import type { LocalPackage, RegionPackages } from './port.ts';
 import type { RegionKey } from './region-key.ts';
@@ -15,6 +16,7 @@ import { changeKey, KEY_CHANGE, type Rekeyed } from './rekey.ts';
 import { importSecrets, receiveSecrets } from './secrets.ts';
 import { storePackage } from './store.ts';
 import { type InTurn, LIST_MS, PackageKeeper } from './sync.ts';
+import { liveVersions } from './versions.ts';
 
 export interface PackageService extends RegionPackages {
   start(): Promise<void>;
@@ -24,6 +26,9 @@ export interface PackageService extends RegionPackages {
   handOver(service: string): Promise<void>;
   /** Imports the newest secrets of a service that is arriving. Returns quickly, whether or not that succeeds. */
   takeOver(service: string): Promise<void>;
+  /** The live version and the one before, on whichever machines they ran. */
+  versions(service: string): Promise<readonly LiveVersion[]>;
+  installEarlier(service: string, release: Digest): Promise<Outcome<LocalPackage>>;
   troubles(): readonly Trouble[];
   /** Gives every member that has not left a new region key. */
   rekey(): Promise<Outcome<Rekeyed>>;
@@ -53,19 +58,30 @@ export function createPackages(options: PackagesOptions): PackageService {
   const local = (service: string, release: Digest): Promise<Outcome<LocalPackage>> =>
     inTurn(service, async () => {
       const installed = await installPackage(options, service, release);
-      const secrets = installed.ok ? await takeSecrets(service) : installed;
+      const followed = installed.ok ? await followCommit(options, installed.value.plan) : installed;
+      const secrets = followed.ok ? await takeSecrets(service) : followed;
       return secrets.ok ? installed : secrets;
     });
 
+  /** Runs after the secrets have come, because a registry may need a login. */
+  async function withImage(installed: Outcome<LocalPackage>): Promise<Outcome<LocalPackage>> {
+    if (!installed.ok) return installed;
+    const fetched = await options.drivers.fetchImage(installed.value.plan, installed.value.release.release);
+    return fetched.ok ? installed : fetched;
+  }
+
   return {
     local,
+    versions: (service) => liveVersions(options, service),
+    installEarlier: (service, release) =>
+      inTurn(service, () => installEarlier(options, service, release)).then(withImage),
     store: (service, sealed) =>
       inTurn(service, () => {
         keeper.stored(service);
         return storePackage(options, service, sealed);
       }),
     async install(service, release) {
-      const installed = await local(service, release);
+      const installed = await withImage(await local(service, release));
       return installed.ok ? ok('installed') : installed;
     },
     async storesOf(service) {
@@ -111,6 +127,6 @@ export function createPackages(options: PackagesOptions): PackageService {
 /** The services' needs that this machine lacks. A root daemon creates missing users itself. */
 export function lacking({ interpreters, users }: Pick<Needs, 'interpreters' | 'users'>): readonly string[] {
   const isHere = (need: string): boolean =>
-    need === architectureNeed(process.arch) || findProgram(basename(need), dirname(need)) !== null;
+    [architectureNeed(process.arch), NEWER_IDUNN].includes(need) || findProgram(basename(need), dirname(need)) !== null;
   return [...interpreters.filter((need) => !isHere(need)), ...(process.geteuid?.() === 0 ? [] : users)];
 }

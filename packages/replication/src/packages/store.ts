@@ -1,5 +1,6 @@
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SealedRef, StoredPackage } from '@idunn/region';
+import { uploadCommit } from './commits.ts';
 import { claimOf, type PackagesOptions, unreachable } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';
 import { checkPlanFitsFloor } from './floor.ts';
@@ -22,6 +23,8 @@ export async function storePackage(
   // Upload an older package again, because a later home may have deleted it from the bucket.
   const isThere = known !== undefined && (known === held[0] || known.package === claimOf(options, service)?.release);
   if (!isThere) {
+    const committed = await uploadCommit(options, one.plan);
+    if (!committed.ok) return committed;
     const uploaded = await upload(options, service, one.package, sealed.release);
     if (!uploaded.ok) return uploaded;
     const published = await publishSecrets(options, service, one);
@@ -53,6 +56,7 @@ async function describe(
     const reason = `${service} runs as a service of the region, and has no binding with [region] any more.`;
     return refused(refusal('target-unknown', reason, { remedy: `Put the binding of ${service} back.` }));
   }
+  const acme = plan.route?.tls?.acme === true ? await records.acmeSettings() : undefined;
   const text = signManifest(
     {
       schema: 'idunn.package/v1',
@@ -64,6 +68,7 @@ async function describe(
       binding: bound.document.text,
       build: release.build,
       provenance: release.provenance,
+      ...(acme && { acme }),
     },
     authority.signingKey,
   );

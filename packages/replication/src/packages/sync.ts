@@ -4,6 +4,7 @@ import { isEdited, placeBinding, placeRelatedBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
 import { cleanBucket, collectPackages, forgetService } from './collect.ts';
+import { downloadCommit, uploadCommit } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { keptManifest } from './fetch.ts';
 import { readInventory } from './inventory.ts';
@@ -16,6 +17,7 @@ const TICK_MS = 1_000;
 const LOOK_TICKS = 5;
 /** How often the bucket is listed for secrets that other machines have sealed. */
 export const LIST_MS = 20_000;
+const COMMITS_MS = 300_000;
 const CLEAN_MS = 6 * 3_600_000;
 /** Grace period before cleanup. A deployment stores its package before it reactivates a removed service's claim. */
 const STORED_LATELY_MS = 600_000;
@@ -142,7 +144,18 @@ export class PackageKeeper {
     const carried = await readCarried(state, service);
     if (carried !== null) await placeCertificates(options, service, carried);
     if (versions !== null) await collectPackages(options, service);
+    if (versions !== null) await this.#exchangeCommit(service);
     return exchanged.ok ? this.#checkBinding(service) : exchanged;
+  }
+
+  /** Makes up for a download that failed, and for a package that an older Idunn stored without its commit. */
+  async #exchangeCommit(service: string): Promise<void> {
+    const options = this.#options;
+    const { held } = await readInventory(options.context.directories.state, service);
+    const plan = held.find((one) => one.package === claimOf(options, service)?.release)?.plan;
+    if (plan === undefined) return;
+    await downloadCommit(options, plan);
+    if (this.#isDue(`commit ${service}`, COMMITS_MS)) await uploadCommit(options, plan);
   }
 
   async #exchange(service: string, version: string | null, known: string | null): Promise<Outcome<unknown>> {

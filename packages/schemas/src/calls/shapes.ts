@@ -24,6 +24,7 @@ export const regionResult = z.union([
   s.regionRekeyed,
   s.regionPolicy,
   s.regionBackup,
+  s.regionServiceAdded,
 ]);
 export const eventMessage = z.union([s.engineEvent, s.regionEvent, s.transactionAnswer, z.array(s.engineEvent)]);
 export const logEntry = z.union([s.logLine, s.logEnd]);

@@ -1,7 +1,8 @@
-import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { absent, type Digest, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
 import { type StateContract, traitsOf } from '@idunn/release';
 import { whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { progressOf } from '../../decisions/jobs/jobs.ts';
+import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { type ArriveRequest, isMove, type MoveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -10,9 +11,10 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import { spanMs } from '../actor/apply.ts';
 import type { EngineCore } from '../core.ts';
-import type { Versioned } from '../journal.ts';
+import { INTAKE_ATTEMPTS } from '../intake/intake.ts';
+import { put, type Versioned } from '../journal.ts';
 import { whyUnread } from '../state/state-check.ts';
-import { takeInMove } from './move-intake.ts';
+import { REGION, takeInMove } from './move-intake.ts';
 import type { LocalStanding, MovesApi, SealedPlan } from './moves-api.ts';
 import { prepareArrival } from './prepare-arrival.ts';
 import { recordDelivery } from './record-delivery.ts';
@@ -91,6 +93,19 @@ export class MoveCoordinator implements MovesApi {
         this.#actorOf(target).invalidate();
       }
     });
+  }
+
+  async retainPrevious(target: string, live: Digest, subject: Deployable): Promise<void> {
+    const { journal, library } = this.#core;
+    const state = (await library.plan(subject.plan))?.state;
+    const previous = { ...subject, transaction: REGION.actor, ...(state && { stateSchema: state.schema }) };
+    for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
+      const held = await journal.read('target', target);
+      const next = held && withReleaseBeforeMove(held.value, live, previous);
+      if (held === null || next === null) return;
+      await journal.commit([put('target', target, next, held.generation)], []);
+      this.#actorOf(target).invalidate();
+    }
   }
 
   async stage(target: string, subject: Deployable): Promise<Outcome<'staged'>> {

@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { PUSHED_ORIGIN, type SourceRequest } from '@idunn/release';
+import { makeDirectory } from '../../system/files.ts';
 import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';
@@ -28,6 +29,10 @@ export interface PushPort {
   readPushed(target: string, choose: TextChoice, signal: AbortSignal): Promise<Outcome<PushedFiles | null>>;
   /** Deletes all that was pushed for a target which has never been deployed. */
   forgetPushed(target: string, signal: AbortSignal): Promise<Outcome<unknown>>;
+  /** Whether this very commit was pushed. It starts no Git. */
+  hasPushed(target: string, commit: string): Promise<boolean>;
+  /** Names the commit that a plain deployment takes. While that commit is missing, such a deployment is refused. */
+  setPushedHead(target: string, commit: string): Promise<Outcome<unknown>>;
   /** Packs a pushed commit for another machine's `push`. */
   packPushed(wanted: PackWanted, use: PackUse, signal: AbortSignal): Promise<Outcome<'kept'>>;
 }
@@ -74,6 +79,19 @@ export function createPushes(
         inTurn(target, signal, async ({ store, cache }) => {
           await removeTree(dirname(cache.repository.directory));
           return ok(await removeTree(store.directory));
+        }),
+      async hasPushed(target, commit) {
+        const index = await storeOf(target).index();
+        return index.ok && index.value.commits.includes(commit);
+      },
+      setPushedHead: (target, head) =>
+        turns.take(target, async (): Promise<Outcome<unknown>> => {
+          const store = storeOf(target);
+          const index = await store.index();
+          // A damaged index refuses every deployment already.
+          if (!index.ok || index.value.head === head) return ok(null);
+          await makeDirectory(store.directory);
+          return store.save({ ...index.value, head });
         }),
       packPushed: (wanted, use, signal) =>
         inTurn(wanted.target, signal, async (pushed) => (await packCommit(pushed, wanted, use)) ?? notPushed(wanted)),

@@ -16,7 +16,7 @@ const indexSchema = z.object({
   packs: z.array(z.string().regex(/^[0-9a-f-]{36}\.pack$/)),
   /** Newest first. Each commit is stored with its whole history. */
   commits: z.array(commitId),
-  /** The newest commit that was pushed for deployment. */
+  /** The newest commit that was pushed for deployment, or that came with the service from another machine. */
   head: commitId.nullable(),
   /** Of the last push, in the form of `PUSHED_TAG`. Only a Compose project has any. */
   tags: z.array(z.string()).optional(),

@@ -177,3 +177,16 @@ test('many packs become one that holds every pushed commit; a damaged one is nam
   await writeFile(join(store, packs[0] ?? ''), 'rotten');
   assert.equal(codeOf(await resolve(PUSHED)), 'pushes-damaged');
 });
+
+test('a head from another machine is refused until its commit comes, and no older one stands in', async (t) => {
+  const { first, push, change, head, resolve, source } = await pushBench(t);
+  const live = await change('live');
+  valueOf(await source.setPushedHead('app', live));
+  assert.equal(codeOf(await resolve(PUSHED)), 'source-commit-missing');
+  valueOf(await push(first, { preview: true }));
+  assert.equal(codeOf(await resolve(PUSHED)), 'source-commit-missing');
+  const packed = await source.packPushed({ target: 'app', commit: live, known: [] }, () => assert.fail(), never());
+  assert.equal(codeOf(packed), 'source-commit-missing');
+  valueOf(await push(live, { preview: true }));
+  assert.equal(await head(), live);
+});

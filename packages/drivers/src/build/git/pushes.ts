@@ -2,8 +2,8 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PUSHED_ORIGIN } from '@idunn/release';
-import { formatOf, inspectCommit, isAncestor } from './objects.ts';
-import { withdrawn } from './origin.ts';
+import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
+import { unreachable, withdrawn } from './origin.ts';
 import { NOTHING_PUSHED, type PushIndex, type PushStore } from './push-store.ts';
 import type { PushedCache } from './pushed-cache.ts';
 
@@ -58,15 +58,28 @@ export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUs
   const own = await knownCommits(pushed);
   if (!own.ok) return own;
   if (own.value.length === 0) return null;
-  const { git, directory, signal } = pushed.cache.repository;
-  const words = ['pack-objects', '--quiet', '--revs', '--thin', '--stdout', '--delta-base-offset'];
+  return packObjects(pushed.cache.repository, wanted, (pack) => use(pack, pushed.index.tags ?? []));
+}
+
+/** The same for any repository. `use` is not called for a commit that it lacks. */
+export async function packObjects(
+  { git, directory, signal }: Repository,
+  { commit, known }: PackWanted,
+  use: (pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>,
+): Promise<Outcome<'kept'> | null> {
   // Git fails on an excluded commit that it does not have.
-  const input = [`${wanted.commit}\n`, ...wanted.known.filter((id) => own.value.includes(id)).map((id) => `^${id}\n`)];
+  const ids = [commit, ...known].map((id) => `${id}\n`);
+  const found = await git.run({ directory, words: ['cat-file', '--batch-check'], input: ids, signal }, 1_048_576);
+  if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
+  const held = new Set(found.stdout.toString().match(/^[0-9a-f]+(?= commit )/gm));
+  if (!held.has(commit)) return null;
+  const words = ['pack-objects', '--quiet', '--revs', '--thin', '--stdout', '--delta-base-offset'];
+  const input = [`${commit}\n`, ...known.filter((id) => held.has(id)).map((id) => `^${id}\n`)];
   let used: Outcome<'kept'> = withdrawn(PUSHED_ORIGIN);
-  const { stderr } = await git.stream({ directory, words, input, signal }, async (pack) => {
-    used = await use(pack, pushed.index.tags ?? []);
+  const { exit, stderr } = await git.stream({ directory, words, input, signal }, async (pack) => {
+    used = await use(pack);
   });
-  return stderr.includes('bad object') ? null : used;
+  return used.ok && exit !== 0 ? unreachable(PUSHED_ORIGIN, stderr, signal) : used;
 }
 
 /** Stores a pack if it completes a commit that the binding allows. Everything in the pack is verified. */
@@ -74,7 +87,8 @@ export async function acceptPush(pushed: Pushed, push: Push, pack: string): Prom
   const { store, cache } = pushed;
   const { commit } = push;
   // Commits of another object format are those of another repository.
-  const index = pushed.index.commits[0]?.length === commit.length ? pushed.index : NOTHING_PUSHED;
+  const index =
+    (pushed.index.commits[0] ?? pushed.index.head)?.length === commit.length ? pushed.index : NOTHING_PUSHED;
   const held = await cache.hold(index.packs, commit);
   if (!held.ok) return held;
   const { size } = await stat(join(store.directory, pack));

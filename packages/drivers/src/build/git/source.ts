@@ -36,6 +36,7 @@ import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repositor
 import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
+import { packObjects } from './pushes.ts';
 import { type Reader, type Reading, readerFor } from './reader.ts';
 import { chooseRecipe } from './recipe.ts';
 import type { CommitSubjects } from './subjects.ts';
@@ -81,6 +82,8 @@ export interface GitSource extends SourcePort, PushPort {
   heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
   bundle(target: string, file: string, signal: AbortSignal): Promise<Outcome<'written' | 'absent'>>;
+  /** Like `packPushed`, for a commit that was fetched from the origin. */
+  readonly packFetched: PushPort['packPushed'];
   /** The recipe of a plan from the object caches, or `null` if they lack it. Fetches nothing, and repairs no cache. */
   cachedRecipe(target: string, facts: SourceFacts, signal: AbortSignal): Promise<Outcome<Buffer | null>>;
   /** Whether a local origin is readable now. Fetches nothing, and does not use the network. */
@@ -175,6 +178,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       ]),
     );
     if (signal.aborted) return withdrawn(origin);
+    if (tip === null && pushed !== null) return notPushed({ target, commit: request.commit ?? pushed.head });
     if (tip === null) return refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no commit.`));
     const absent = `${ref} of ${origin} does not contain the commit ${request.commit ?? ref}.`;
     const missing = pushed === null ? refused(refusal('source-commit-missing', absent)) : notPushed(request);
@@ -349,6 +353,11 @@ export function createGitSource(options: GitSourceOptions): GitSource {
       opened<'written' | 'absent'>({ origin: target, target }, signal, async ({ git, directoryOf }) => {
         const directory = directoryOf(target);
         return existsSync(directory) ? writeBundle({ git, directory, signal }, file) : ok('absent');
+      }),
+    packFetched: (wanted, use, signal) =>
+      opened({ origin: wanted.target, target: wanted.target }, signal, async ({ git, directoryOf }) => {
+        const repository = { git, directory: directoryOf(wanted.target), signal };
+        return (await packObjects(repository, wanted, (pack) => use(pack, []))) ?? notPushed(wanted);
       }),
     cachedRecipe: (target, { origin, recipeBlob }, signal) =>
       opened({ origin, target }, signal, async ({ git, directoryOf, caches }) => {

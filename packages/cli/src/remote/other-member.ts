@@ -1,0 +1,55 @@
+// Reaches a region through another of its machines while the repository's own server is down.
+import { createClient } from '@idunn/client';
+import type { Environment } from '../edge/environment.ts';
+import { printLines } from '../render/print.ts';
+import { hostOf } from './host.ts';
+import { HOST_SETTING, rememberedMembers } from './remembered.ts';
+import type { SshDestination } from './ssh.ts';
+import { SshTunnel } from './tunnel.ts';
+
+const CONNECT_SECONDS = 5;
+const OF_REGION = /^(?:status|incidents|open|drain|rebalance|region (?:ended|code|policy))$/;
+
+/**
+ * The services that the region must have for a command to mean the same on every member. `null` if the command concerns
+ * the machine that gets it.
+ */
+export function servicesNeeded(
+  command: string,
+  words: readonly string[],
+  named: string | undefined,
+): readonly string[] | null {
+  if (command === 'region dismiss') return null;
+  if (named !== undefined) return command === 'up' ? words : [named];
+  return OF_REGION.test(command) || (/^region (?:join|leave)$/.test(command) && words.length > 0) ? [] : null;
+}
+
+/** Connects to the repository's server, or else to another member that has `services` in its region. */
+export async function reachRegion(
+  environment: Environment,
+  directory: string,
+  server: SshDestination,
+  services: readonly string[] | null,
+): Promise<SshTunnel> {
+  const patient = new SshTunnel(environment, server, true);
+  const members = services === null ? [] : await rememberedMembers(directory, server);
+  if (services === null || members.length === 0) return patient;
+  const quick = { ...server, connectSeconds: CONNECT_SECONDS };
+  const own = new SshTunnel(environment, quick, true);
+  const found = await own.locate();
+  if (found.ok || found.refusal.code !== 'host-unreachable') return own;
+  own.close();
+  for (const host of members.flatMap((url) => hostOf(url) ?? [])) {
+    const other = new SshTunnel(environment, { ...quick, host, fleet: null }, true);
+    const view = await createClient(other).region();
+    if (view.ok && services.every((name) => view.value.services.some(({ service }) => service === name))) {
+      printLines(environment.err, [
+        `${server.host.name} does not answer, so this goes to ${host.name}, in the same region.`,
+        `To go there from now on: git config ${HOST_SETTING} ${host.url}`,
+      ]);
+      return other;
+    }
+    other.close();
+  }
+  return patient;
+}

@@ -1,0 +1,57 @@
+// Decides which bindings change, and how, when a service enters the region.
+import { type Binding, type BindingDocument, withSetting } from '@idunn/release';
+
+interface Relations {
+  readonly dependencies: readonly { readonly provider: string | null }[];
+  readonly conflicts: readonly string[];
+}
+
+/** The service and all that planning allows in a region only together with it. Providers come first. */
+export function tiedTo(
+  service: string,
+  bindings: readonly Pick<Binding, 'target' | 'link' | 'part_of'>[],
+  running: ReadonlyMap<string, Relations>,
+): readonly string[] {
+  const needs = new Map<string, readonly string[]>();
+  for (const { target, link = {} } of bindings) {
+    const { dependencies = [], conflicts = [] } = running.get(target) ?? {};
+    needs.set(target, [
+      ...Object.values(link).map((one) => one.service),
+      ...dependencies.flatMap(({ provider }) => provider ?? []),
+      ...conflicts,
+      ...bindings.flatMap((one) => (one.part_of === target ? one.target : [])),
+    ]);
+  }
+  const [seen, ordered] = [new Set<string>(), new Set<string>()];
+  function visit(target: string): void {
+    if (seen.has(target)) return;
+    seen.add(target);
+    for (const provider of needs.get(target) ?? []) if (needs.has(provider)) visit(provider);
+    ordered.add(target);
+  }
+  visit(service);
+  // This loop also reaches the services that it adds.
+  for (const target of ordered) {
+    for (const [dependent, providers] of needs) if (providers.includes(target)) visit(dependent);
+  }
+  return [...ordered];
+}
+
+/** The binding's text for a region, and a sentence for each change. */
+export function withRegion({ binding, document }: BindingDocument): { text: string; notes: readonly string[] } {
+  // With the default interval, the database could name uploads that a failover has lost.
+  let text = withSetting(document.text, 'region', 'files', '"continuous"');
+  const notes = [`Added [region] to ${document.file}.`];
+  const { target, source, state } = binding;
+  if (source.origin.startsWith('/') && source.push !== true && source.selection === 'ref-head') {
+    text = withSetting(text, 'source', 'push', 'true');
+    notes.push(
+      `Allowed pushes, because only this machine has ${source.origin}. Deploy by: idunn up ${target} --from .`,
+    );
+  }
+  if (state?.shared_writers === true) {
+    text = withSetting(text, 'state', 'shared_writers', null);
+    notes.push('Took shared_writers out, which a region cannot do. Requests now wait briefly during each deployment.');
+  }
+  return { text, notes };
+}

@@ -1,0 +1,105 @@
+// Carries the commits that another member cannot fetch from an origin. The bucket has them as Git packs: a base with a
+// whole history, and for each later commit what it adds to that base.
+import { existsSync } from 'node:fs';
+import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/release';
+import { type PackagesOptions, required, unreachable } from './context.ts';
+import { PACKAGE_KEYS } from './manifest.ts';
+
+const TRANSFER_MS = 30 * 60_000;
+
+interface CommitPack {
+  readonly key: string;
+  readonly bytes: number;
+  readonly modifiedMs: number;
+  readonly commit: string;
+  readonly base: string | undefined;
+}
+
+/** The newest first. */
+export async function listPacks({ bucket }: PackagesOptions, service: string): Promise<Outcome<readonly CommitPack[]>> {
+  const prefix = PACKAGE_KEYS.commits(service);
+  const listed = required(prefix, await bucket.list(prefix));
+  if (!listed.ok) return listed;
+  const packs = listed.value.flatMap((object) => {
+    const [, commit, base] = /^([0-9a-f]+)(?:-([0-9a-f]+))?$/.exec(object.key.slice(prefix.length)) ?? [];
+    return commit === undefined ? [] : { ...object, commit, base };
+  });
+  return ok(packs.toSorted((a, b) => b.modifiedMs - a.modifiedMs));
+}
+
+/** The packs that hold a commit's history, the base first. Empty if one of them is missing. */
+export function packsOf(packs: readonly CommitPack[], commit: string): readonly CommitPack[] {
+  for (const pack of packs.filter((one) => one.commit === commit)) {
+    if (pack.base === undefined) return [pack];
+    const base = packs.find((one) => one.commit === pack.base && one.base === undefined);
+    if (base !== undefined) return [base, pack];
+  }
+  return [];
+}
+
+/** A base is used until the additions to it have grown as large as itself. */
+function baseAmong(packs: readonly CommitPack[]): readonly string[] {
+  const base = packs.find((one) => one.base === undefined);
+  if (base === undefined) return [];
+  return packs.some((one) => one.base === base.commit && one.bytes >= base.bytes) ? [] : [base.commit];
+}
+
+/** A commit from a directory of one machine reaches the others as a pushed one, so the binding must allow pushes. */
+const travels = ({ context }: PackagesOptions, { target, source: { origin } }: AnyPlan): boolean =>
+  origin === PUSHED_ORIGIN ||
+  (origin.startsWith('/') && context.fleet.last.fleet.bindings.get(target)?.binding.source.push === true);
+
+/** Uploads a plan's commit, if this machine has it and the bucket does not. */
+export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
+  if (!travels(options, plan)) return ok(null);
+  const { bucket, drivers } = options;
+  const [{ target }, { commit, origin }] = [plan, plan.source];
+  const packs = await listPacks(options, target);
+  if (!packs.ok || packsOf(packs.value, commit).length > 0) return packs;
+  const known = baseAmong(packs.value);
+  const key = PACKAGE_KEYS.commits(target) + [commit, ...known].join('-');
+  const stored: string[] = [];
+  const packed = await drivers.source[origin === PUSHED_ORIGIN ? 'packPushed' : 'packFetched'](
+    { target, commit, known },
+    async (pack) => {
+      const uploaded = await bucket.upload(key, pack);
+      if (uploaded.ok) stored.push(key);
+      return uploaded.ok ? ok('kept') : uploaded;
+    },
+    AbortSignal.timeout(TRANSFER_MS),
+  );
+  // Git failed in the middle of the pack.
+  if (!packed.ok && stored.length > 0) await bucket.remove(stored);
+  // A rollback to a sealed release needs no commit.
+  return !packed.ok && ['source-commit-missing', 'pushes-damaged'].includes(packed.refusal.code) ? ok(null) : packed;
+}
+
+/** Downloads a plan's commit, if the bucket has it and this machine does not. Git verifies it by its id. */
+export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
+  const { source } = options.drivers;
+  const [{ target }, { commit: wanted, origin }] = [plan, plan.source];
+  const hasOrigin = origin !== PUSHED_ORIGIN && existsSync(origin);
+  if (!travels(options, plan) || hasOrigin || (await source.hasPushed(target, wanted))) return ok(null);
+  const packs = await listPacks(options, target);
+  if (!packs.ok) return packs;
+  for (const { key, commit } of packsOf(packs.value, wanted)) {
+    if (await source.hasPushed(target, commit)) continue;
+    const body = required(key, await options.bucket.download(key));
+    if (!body.ok) return body;
+    // The machine that took the push has checked its size, and each plan checks the minimum revision.
+    const push = { target, commit, minimumRevision: commit, preview: true, limitBytes: Number.POSITIVE_INFINITY };
+    const kept = await source
+      .push(push, body.value, AbortSignal.timeout(TRANSFER_MS))
+      .catch((error: unknown) => unreachable(`${key} was not read`, messageOf(error)));
+    if (!kept.ok) return kept;
+  }
+  return ok(null);
+}
+
+/** Makes a plain `up` mean the plan's commit, and no longer the last one that was pushed to this machine. */
+export const followCommit = async (
+  { drivers }: PackagesOptions,
+  { target, source }: AnyPlan,
+): Promise<Outcome<unknown>> =>
+  source.origin === PUSHED_ORIGIN ? drivers.source.setPushedHead(target, source.commit) : ok(null);

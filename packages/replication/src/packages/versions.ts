@@ -1,0 +1,43 @@
+// Which release was live before the current one. A machine's records know that only since the service came to it.
+import type { Digest } from '@idunn/kernel';
+import { type AnyPlan, differsOnlyInDomains, pinnedRef } from '@idunn/release';
+import { type LiveVersion, readCarried } from './carried.ts';
+import type { PackagesOptions } from './context.ts';
+import { readInventory } from './inventory.ts';
+
+interface LocalVersion {
+  readonly plan: AnyPlan;
+  readonly package: Digest | null;
+}
+
+/** Entering the region makes no new version, and neither does a change of the domains. */
+const isSameVersion = (later: AnyPlan, earlier: AnyPlan): boolean =>
+  differsOnlyInDomains(later, earlier) ||
+  (later.region !== undefined && earlier.region === undefined && pinnedRef(later) === pinnedRef(earlier));
+
+/** Continues this machine's versions with those of the last bundle, which may lack the newest. Latest first. */
+export function joinVersions(local: readonly LocalVersion[], carried: readonly LiveVersion[]): readonly LiveVersion[] {
+  if (local[0] !== undefined && local[0].plan.region === undefined) return [];
+  const own = local
+    .filter(({ plan }, at) => {
+      const later = local[at - 1];
+      return later === undefined || !isSameVersion(later.plan, plan);
+    })
+    .map((one) => ({ package: one.package, ref: pinnedRef(one.plan) }));
+  const earlier = carried.filter((one) => one.package === null || local.every((here) => here.package !== one.package));
+  return [...own, ...earlier].slice(0, 2);
+}
+
+/** The live version and the one before, as far as they are known. */
+export async function liveVersions(
+  { context, records }: PackagesOptions,
+  service: string,
+): Promise<readonly LiveVersion[]> {
+  const { state } = context.directories;
+  const { held } = await readInventory(state, service);
+  const local = (await records.admittedSinceMove(service)).map(({ plan, release }) => ({
+    plan,
+    package: held.find(({ releases }) => releases.includes(release))?.package ?? null,
+  }));
+  return joinVersions(local, (await readCarried(state, service))?.bundle.versions ?? []);
+}
