@@ -15,6 +15,7 @@ import {
 } from '../testing/documents.ts';
 import { compilePlan } from './compile.ts';
 import { compileRoute } from './route.ts';
+import { onlyEntersRegion } from './same-build.ts';
 import { withdrawnGrants } from './withdrawn-grants.ts';
 
 function compile(table: string, { isJoined = true, asked = recipe() } = {}) {
@@ -53,4 +54,12 @@ test('no rollback leads to a release that would run without a claim', () => {
   const bound = binding(`${docsExample('binding')}\n[region]`);
   const faults = withdrawnGrants(examplePlan(), fleetOf(bound), bound, hostFacts());
   assert.ok(faults.some(({ message }) => message === 'region: the release would run without a claim'));
+});
+
+test('a service keeps its build when it enters a region, unless a new one is asked for', () => {
+  const [before, after] = [valueOf(compile('')), valueOf(compile('[region]'))];
+  assert.ok(onlyEntersRegion(after, before));
+  assert.ok(!onlyEntersRegion(after, after));
+  assert.ok(!onlyEntersRegion({ ...after, cacheClearedBy: 'tx-1' }, before));
+  assert.ok(!onlyEntersRegion({ ...after, source: { ...after.source, commit: 'other' } }, before));
 });

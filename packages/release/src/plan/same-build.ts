@@ -1,6 +1,21 @@
 import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
 
+/** Whether a service enters a region with nothing changed that a step sees. It then keeps the files that are live. */
+export const onlyEntersRegion = (plan: AnyPlan, earlier: AnyPlan): boolean =>
+  plan.region !== undefined && earlier.region === undefined && buildInputsOf(plan) === buildInputsOf(earlier);
+
+const buildInputsOf = ({ source, steps, artifacts, inputs, runners, launch, cacheClearedBy = '' }: AnyPlan): string =>
+  digestJson([
+    { ...source, selection: null },
+    steps,
+    artifacts,
+    inputs,
+    runners,
+    cacheClearedBy,
+    launch?.program ?? null,
+  ]);
+
 /** Whether a plan can reuse the files of an earlier one: only the service's variables differ, which no step sees. */
 export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean {
   const isSame = plan.launch !== undefined && withoutVariables(plan) === withoutVariables(earlier);

@@ -4,7 +4,7 @@ import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { awaitsCarriedBuild } from '../plan/choices.ts';
 import { differsOnlyInDomains } from '../plan/domains.ts';
-import { asksForRebuild, differsOnlyInVariables } from '../plan/same-build.ts';
+import { asksForRebuild, differsOnlyInVariables, onlyEntersRegion } from '../plan/same-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { heldLayers } from './image-layers.ts';
@@ -55,6 +55,8 @@ export async function reuseBuild(
     const note = reusedNote(`only ${isRouted ? 'domains or the password' : 'variables'} have changed`);
     if (verified.ok) return place(verified.value.build, note);
   }
+  const live = served !== null && onlyEntersRegion(plan, served.plan) && (await ports.releases.verify(served.release));
+  if (live && live.ok) return place(live.value.build, reusedNote('the service only enters the region'));
   // If only a part is staged, every step is cached, and the step cache is faster than a copy.
   const { lastBuilds } = ports;
   if (lastBuilds === undefined || !isWhole) return ok({ carried: null });
