@@ -47,7 +47,7 @@ test('a static release on an agent is deployed, rolled back and verified, and ou
   await raven.add();
   await raven.grant(['docs'], ['route']);
   await raven.start();
-  assert.match(await fails('up', 'docs'), /needs workload\.release_root and workload\.current_link/);
+  assert.match(await fails('up', 'docs'), /places = .*\/var\/lib\/idunn-sites\/docs/);
   const places = `release_root = "${served}/releases"\ncurrent_link = "${served}/current"\n[route]`;
   await raven.place('docs', (text) => text.replace('node = "raven"', '').replace('[route]', places));
   assert.match(await fails('up', 'docs'), /powers = \["route", "static"\][^]*places = .*srv/);

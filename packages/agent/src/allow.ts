@@ -1,12 +1,13 @@
 // The option `--allow`, by which the machine's owner adds to agent.toml.
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { quotedPath } from '@idunn/kernel/ownership';
 import { parseAgentFile, withSetting, withTopLevel } from '@idunn/release';
 
 const NEW_FILE = '# What the fleet may do here. agent.example.toml explains the keys.\nschema = "idunn.agent/v1"\n';
-const WORD = /^(?:(targets|powers|places)|grants\.([a-z0-9-]+))=(.+)$/s;
+const WORD = /^(?:(targets|powers|places|programs)|grants\.([a-z0-9-]+))=(.+)$/s;
 
 export const listOf = (words: readonly string[]): string => `[${words.map((word) => JSON.stringify(word)).join(', ')}]`;
 
@@ -28,17 +29,30 @@ export function allowOption({ targets, powers, places, grants }: Allowance): str
   return ['--allow', ...words.map((word) => (/^[\w=:,./-]+$/.test(word) ? word : quotedPath(word)))].join(' ');
 }
 
+/** A key for `[programs]` that is not taken. */
+export function programLabel(path: string, taken: ReadonlySet<string>): string {
+  const plain = /[A-Za-z0-9][\w-]{0,40}/.exec(basename(path))?.[0] ?? 'program';
+  let name = plain;
+  for (let count = 2; taken.has(name); count++) name = `${plain}-${count}`;
+  return name;
+}
+
 function withWord(text: string, word: string, file: string): Outcome<string> {
   const before = parseAgentFile(text, file);
   if (!before.ok) return before;
   const [, key, target = '', value] = WORD.exec(word) ?? [];
   if (value === undefined) {
-    const remedy = 'Write targets=NAME, powers=POWER,POWER, places=PATH or grants.NAME=GRANT.';
+    const remedy = 'Write targets=NAME, powers=POWER,POWER, places=PATH, programs=PATH or grants.NAME=GRANT.';
     return refused(refusal('request-invalid', `--allow does not understand ${word}.`, { remedy }));
   }
   if (key === 'targets' || key === 'powers' || key === 'places') {
     const added = key === 'places' ? [value] : value.split(',');
     return ok(withTopLevel(text, key, listOf([...new Set([...before.value[key], ...added])])));
+  }
+  if (key === 'programs') {
+    const { programs } = before.value;
+    if (Object.values(programs).includes(value)) return ok(text);
+    return ok(withSetting(text, key, programLabel(value, new Set(Object.keys(programs))), JSON.stringify(value)));
   }
   const had = new Map(Object.entries(before.value.grants)).get(target) ?? [];
   return ok(withSetting(text, 'grants', target, listOf([...new Set([...had, value])])));

@@ -274,6 +274,17 @@ test('a call that runs a migration needs its interpreter, whatever the binding p
   assert.deepEqual(why?.detail, { lines: ['[programs]', 'other = "/opt/other"'] });
 });
 
+test('the power tools covers the installed programs, and gives no state a place among them', async (t) => {
+  const { directory, authorize, codeOf, write } = machine(t, ...ALL);
+  const tool = join(directory, 'releases/tools/node-24');
+  const running = (path: string) => ({ ...start, launch: { ...launch, program: { ...launch.program, path } } });
+  assert.deepEqual((await authorize(running(`${tool}/node`)))?.detail, { lines: ['powers = ["route", "tools"]'] });
+  write(...ALL.slice(0, 2), 'powers = ["tools"]');
+  assert.equal(await codeOf(running(`${tool}/node`)), null);
+  assert.equal(await codeOf(running(`${tool}/../../node`)), 'agent-not-granted');
+  assert.equal(await codeOf({ method: 'setup.createRoot', target, paths: [tool] }), 'agent-not-granted');
+});
+
 test('a rehearsal copies only from a granted place', async (t) => {
   const { codeOf } = machine(t, ...ALL, ...NODE);
   const rehearse = { ...start, method: 'workload.rehearse' };
@@ -283,12 +294,13 @@ test('a rehearsal copies only from a granted place', async (t) => {
 
 /** Every call of the connection, by the power that it needs whatever its arguments are. */
 const CALLS_BY_POWER = {
-  route:
-    'route.stage,quiesce,hold,publish,observe,share routeSettings.apply traffic.accessLog,tryProxy migration.replay',
+  route: `route.stage,quiesce,hold,publish,observe,share routeSettings.apply traffic.accessLog,tryProxy
+    migration.replay servers.redisWrites`,
+  tools: 'tools.provide',
   firewall: 'traffic.tryFirewall',
   acme: 'certificates.order,noteFailure,reload,addresses',
   static: 'site.install,check,flip,serve',
-  backups: 'backups.take,check,tryOut,list,remove',
+  backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot',
   offsite: 'backups.read',
   migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
   restore: 'restore.verify,replace',
@@ -304,7 +316,7 @@ const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,s
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
   containers.status,usage,writes`;
 /** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
-const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|agent)\./;
+const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|setup|agent)\./;
 
 const callsIn = (text: string): readonly string[] =>
   text.split(/\s+/).flatMap((group) => {

@@ -19,7 +19,9 @@ import { powersOfFeature } from './powers.ts';
 import { presenceListeners } from './presence.ts';
 import { projectPorts } from './projects.ts';
 import { receiveSecrets } from './secrets.ts';
+import { setupPort } from './setup.ts';
 import { frozenSource } from './source.ts';
+import { toolPorts } from './tools.ts';
 import { createTransfers } from './transfers.ts';
 import { migrationsWithinGrants, stopsWithinGrants } from './withdrawn.ts';
 
@@ -166,6 +168,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const ports: AgentPorts = {
     ...onEverySystem,
     ...(system.platform === 'linux' && { secrets: received.port, ...projectPorts(home, machine, host, forgetDraft) }),
+    ...(system.platform === 'linux' && { setup: setupPort(home, machine), ...toolPorts(host, machine) }),
     ...(host.migration && { migration: migrationsWithinGrants(home, host.migration) }),
     workload: {
       ...workload,

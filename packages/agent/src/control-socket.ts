@@ -11,7 +11,7 @@ export type AgentStatus = z.infer<typeof statusSchema>;
 
 const ANSWER_MS = 1_000;
 const LOOK_MS = 25;
-const ATTACH_MS = 10_000;
+const ATTACH_MS = 30_000;
 /** Maximum wait for an agent to exit after it was asked to. */
 const LEAVE_MS = 15_000;
 

@@ -18,9 +18,10 @@ import {
   type SecretGrant,
   type StateContract,
   sitePaths,
+  toolsDirectory,
   withCommandSecrets,
 } from '@idunn/release';
-import { type Allowance, allowOption, listOf } from './allow.ts';
+import { type Allowance, allowOption, listOf, programLabel } from './allow.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfFeature } from './powers.ts';
 
@@ -40,7 +41,11 @@ const USUAL_FOR_PROJECTS: readonly AgentPower[] = ['route', 'secrets', 'acme'];
 
 const isPort = (grant: string): boolean => grant.startsWith('port:');
 
+/** The power `compose` covers root inside a container, and `route` covers ports. */
+export const needsEntry = (grant: string): boolean => grant !== 'root' && !isPort(grant);
+
 interface Asked extends PlanParts {
+  readonly tools?: readonly { readonly directory: string }[] | undefined;
   readonly target?: string | undefined;
   readonly health?: HealthContract | undefined;
   /** The call runs the plan's migrations, even those that its binding does not permit. */
@@ -70,15 +75,15 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   // Before each build and start, this machine's driver refuses a model that needs more than these grants (I11).
   const { grants = [], ports = [] } = projectOf(launch) ?? {};
   const listens = ports.length > 0 || grants.some(isPort);
+  // A step's sandbox mounts the installed tools. They count as programs, so no state can lie among them.
+  const tools = asked.tools?.map(({ directory }) => directory) ?? [];
+  const mounts = confined.flatMap((one) => one.mounts.map(({ source }) => source));
   return {
     target,
     powers: [...features.flatMap(powersOfFeature), ...(listens ? powersOfFeature('route') : [])],
-    // The power `compose` covers root inside a container.
-    grants: [
-      ...grants.filter((grant) => grant !== 'root' && !isPort(grant)),
-      ...(asked.takeOver === undefined ? [] : [`take-over:${asked.takeOver}`]),
-    ],
+    grants: [...grants.filter(needsEntry), ...(asked.takeOver === undefined ? [] : [`take-over:${asked.takeOver}`])],
     programs: [
+      ...tools,
       ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
@@ -87,7 +92,8 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
     paths: [
       ...(state ? [state.root, ...stores.filter(leaves(state))] : []),
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
-      ...confined.flatMap(({ mounts, devices = [] }) => [...mounts.map(({ source }) => source), ...devices]),
+      ...mounts.filter((source) => !tools.includes(source)),
+      ...confined.flatMap(({ devices = [] }) => devices),
       ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),
       ...(site === undefined ? [] : sitePaths(site)),
       ...(asked.paths ?? []),
@@ -112,6 +118,7 @@ export class Grants {
   }
 
   hasProgram(path: string): boolean {
+    if (this.#isTool(path)) return this.#granted.powers.includes('tools');
     return isAbsolute(path) && Object.values(this.#granted.programs).some((one) => relative(one, path) === '');
   }
 
@@ -126,13 +133,23 @@ export class Grants {
     return target === undefined ? [] : grants.filter((grant) => !this.#grantsOf(target).includes(grant));
   }
 
+  /** The part of the needs that is not granted. */
+  missing(needs: AgentNeeds): Required<Omit<AgentNeeds, 'target'>> & { readonly targets: readonly string[] } {
+    const forTools = needs.programs.some((path) => this.#isTool(path)) ? powersOfFeature('tools') : [];
+    const powers = new Set([...(needs.powers ?? []), ...forTools]);
+    return {
+      targets: needs.target === undefined || this.hasTarget(needs.target) ? [] : [needs.target],
+      powers: [...powers].filter((power) => !this.#granted.powers.includes(power)),
+      programs: [...new Set(needs.programs)].filter((path) => !this.#isTool(path) && !this.hasProgram(path)),
+      paths: [...new Set(needs.paths)].filter((path) => !this.hasPath(path)),
+      grants: this.lackedGrants(needs),
+    };
+  }
+
   /** Returns a refusal that lists every line missing from agent.toml, or `null` if everything is granted. */
   whyNot(machine: string, needs: AgentNeeds): Refusal | null {
     const { file } = this.#home.config;
-    const targets = needs.target === undefined || this.hasTarget(needs.target) ? [] : [needs.target];
-    const powers = [...new Set(needs.powers)].filter((power) => !this.#granted.powers.includes(power));
-    const programs = [...new Set(needs.programs)].filter((path) => !this.hasProgram(path));
-    const paths = [...new Set(needs.paths)].filter((path) => !this.hasPath(path));
+    const { targets, powers, programs, paths, grants } = this.missing(needs);
     for (const path of paths) {
       const own = this.#ownIn(realOf(path));
       if (own === undefined) continue;
@@ -141,7 +158,6 @@ export class Grants {
     }
     const { target: project = '' } = needs;
     const had = this.#grantsOf(project);
-    const grants = this.lackedGrants(needs);
     const lacking = [
       ...targets.map((target) => `the target ${target}`),
       ...powers.map((power) => `the power ${power}`),
@@ -170,6 +186,10 @@ export class Grants {
     });
   }
 
+  #isTool(path: string): boolean {
+    return isAbsolute(path) && holds(toolsDirectory(this.#home.directories.releases), path);
+  }
+
   #grantsOf(target: string): readonly string[] {
     return new Map(Object.entries(this.#granted.grants)).get(target) ?? [];
   }
@@ -194,9 +214,7 @@ export class Grants {
   #programLines(paths: readonly string[]): readonly string[] {
     const taken = new Set(Object.keys(this.#granted.programs));
     return paths.map((path) => {
-      const plain = /[A-Za-z0-9][\w-]{0,40}/.exec(basename(path))?.[0] ?? 'program';
-      let name = plain;
-      for (let count = 2; taken.has(name); count++) name = `${plain}-${count}`;
+      const name = programLabel(path, taken);
       taken.add(name);
       return `${name} = ${JSON.stringify(path)}`;
     });

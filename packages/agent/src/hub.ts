@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { openKeyring } from '@idunn/drivers';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type KeyFile, type Outcome, refusal, refused } from '@idunn/kernel';
 import { type DialHub, dialHub, type Greeting, joinHub } from '@idunn/machine';
 import { type AgentEnrolment, type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 
@@ -30,6 +30,12 @@ export async function dialerOf({ config }: AgentHome, url: string): Promise<Dial
 
 export const urlOf = ({ config }: AgentHome, { url }: AgentEnrolment): string => config.read().granted.hub.url ?? url;
 
+/** The first call creates the agent's directories and its key. */
+export async function ownKey(home: AgentHome): Promise<Outcome<KeyFile>> {
+  const prepared = await home.system.prepare(home.directories);
+  return prepared.ok ? openKeyring(home.directories.state, home.clock).authority() : prepared;
+}
+
 /**
  * Writes the key to disk before sending it to the hub. The key is never replaced, because running programs were started
  * under it.
@@ -38,16 +44,14 @@ export async function joinFleet(
   home: AgentHome,
   { url, code, again }: { readonly url: string; readonly code: string; readonly again: boolean },
 ): Promise<Outcome<AgentEnrolment>> {
-  const prepared = await home.system.prepare(home.directories);
-  if (!prepared.ok) return prepared;
+  const key = await ownKey(home);
+  if (!key.ok) return key;
   const before = await readEnrolment(home);
   if (before.ok && !again && before.value.removed !== true && urlOf(home, before.value) !== url) {
     const { machine, fleet } = before.value;
     const reason = `This agent is ${machine} of the fleet ${fleet} at ${urlOf(home, before.value)}.`;
     return refused(refusal('agent-already-joined', reason));
   }
-  const key = await openKeyring(home.directories.state, home.clock).authority();
-  if (!key.ok) return key;
   const greeting = greetingOf(home, NOTHING_YET);
   const joined = await joinHub({ ...home, dial: await dialerOf(home, url), code, key: key.value.signingKey, greeting });
   return joined.ok ? writeEnrolment(home, { schema: 'idunn.agent-enrolment/v1', url, ...joined.value }) : joined;

@@ -1,11 +1,18 @@
 import type { AgentPower, Feature } from '@idunn/release';
 
-/** The powers that the agent needs to build or start something with a feature. */
+/** The powers that the agent needs for a feature. */
 const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   systemd: ['systemd'],
   nomad: ['nomad'],
   container: ['containers'],
   'container-steps': ['containers'],
+  dockerfile: ['containers'],
+  tools: ['tools'],
+  server: ['tools'],
+  backup: ['backups', 'restore'],
+  offsite: ['offsite'],
+  exec: ['exec'],
+  export: ['export'],
   // Each deployment takes a snapshot, and a failed one may restore it.
   compose: ['compose', 'uploads', 'migrations', 'backups', 'restore'],
   contracts: ['contracts'],
@@ -45,6 +52,9 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   migration: 'migrations',
   // It changes only a copy. If the plan has a migration, its feature needs the powers for that.
   'migration.replay': 'route',
+  tools: 'tools',
+  'servers.redisWrites': 'route',
+  'servers.placeSnapshot': 'backups',
   projects: 'compose',
   containers: 'compose',
   secrets: 'secrets',

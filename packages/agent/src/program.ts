@@ -7,7 +7,7 @@ import { allow } from './allow.ts';
 import { askAgent, attachesSoon } from './control-socket.ts';
 import { examine } from './doctor.ts';
 import { type AgentEdges, type AgentHome, nameOf, openHome, readEnrolment } from './home.ts';
-import { joinFleet } from './hub.ts';
+import { joinFleet, ownKey } from './hub.ts';
 import { runAgent } from './run.ts';
 
 export interface AgentConsole {
@@ -35,7 +35,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .description('Runs the programs of an Idunn fleet on this machine, as far as agent.toml grants.')
     .version(edges.version)
     .option('--config <file>', 'what this machine grants (default: agent.toml in the agent’s folder)')
-    .option('--allow <key=value...>', 'add to targets, powers, places or grants.NAME in that file')
+    .option('--allow <key=value...>', 'add to targets, powers, places, programs or grants.NAME in that file')
     .option('--json', 'print one JSON document')
     .configureHelp({ showGlobalOptions: true })
     .exitOverride(({ exitCode }) => exit(exitCode === 0 ? 0 : 2));
@@ -96,6 +96,17 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
       }),
     );
   program
+    .command('key', { hidden: true })
+    .description('print the public key by which a fleet knows this agent')
+    .action(() =>
+      act(async (home) => {
+        const key = await ownKey(home);
+        if (!key.ok) return key;
+        const { publicKey } = key.value.record;
+        return ok({ lines: [publicKey], json: { publicKey } });
+      }),
+    );
+  program
     .command('run')
     .description('serve the fleet in the foreground; it takes the place of an agent that runs')
     .action(() =>
@@ -113,15 +124,17 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
   program
     .command('install')
     .description('start the agent now, and at each boot (Linux) or logon (Windows)')
-    .action(() =>
+    .option('--system', 'on Linux, as root: use a system unit, and not one of the user’s')
+    .action(({ system: isSystem = false }: { system?: boolean }) =>
       act(async (home) => {
         const enrolment = await readEnrolment(home);
         if (!enrolment.ok) return enrolment;
         const argv = [process.execPath, folder, 'run', '--config', home.config.file] as const;
         const before = await askAgent(home, 'status');
-        const installed = await home.system.install({ name: nameOf(enrolment.value), argv });
+        const installed = await home.system.install({ name: nameOf(enrolment.value), argv, isSystem });
         const isAttached = installed.ok && (await attachesSoon(home, before));
-        return lined(installed, isAttached ? 'It is attached.' : `It is not attached yet. Run ${self} doctor.`);
+        const output = lined(installed, isAttached ? 'It is attached.' : `It is not attached yet. Run ${self} doctor.`);
+        return output.ok ? ok({ ...output.value, json: { ...output.value.json, attached: isAttached } }) : output;
       }),
     );
   program

@@ -1,13 +1,13 @@
 // What an agent adds to the host's Compose projects.
-import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { DriverTrial } from '@idunn/drivers';
 import type { PortableHost } from '@idunn/host';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
 import type { AgentPorts } from '@idunn/machine';
-import { orDiskRefusal, PROJECT_STORE } from '@idunn/release';
+import { PROJECT_STORE } from '@idunn/release';
 import type { AgentHome } from './home.ts';
+import { setupPort } from './setup.ts';
 
 type Unusable = Exclude<DriverTrial, { readonly kind: 'usable' }>;
 
@@ -23,11 +23,13 @@ function whyUnfit(machine: string): Unusable | null {
 }
 
 export function projectPorts(
-  { directory, config }: AgentHome,
+  home: AgentHome,
   machine: string,
   { release: { commitReader }, containers, tryProjects }: PortableHost,
   forget: (target: string) => Promise<unknown>,
 ): Required<Pick<AgentPorts, 'projects' | 'containers'>> {
+  const { directory, config } = home;
+
   /** The host's advice is for a daemon's machine, which has `idunn setup` and fleet.toml. */
   async function tryEngine(): Promise<DriverTrial> {
     const unfit = whyUnfit(machine);
@@ -57,12 +59,7 @@ export function projectPorts(
         // Records from a backup may not know a project that runs here.
         if (!containers.has(target)) await forget(target);
       },
-      createRoot: (_target, root) =>
-        orDiskRefusal(`Creating ${root} on ${machine}`, async () => {
-          await mkdir(dirname(root), { recursive: true, mode: 0o711 });
-          await mkdir(join(root, PROJECT_STORE.path), { recursive: true, mode: 0o700 });
-          return ok('created' as const);
-        }),
+      createRoot: (target, root) => setupPort(home, machine).createRoot(target, root, [join(root, PROJECT_STORE.path)]),
     },
     containers: {
       ...containers,

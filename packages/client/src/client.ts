@@ -228,6 +228,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** The machines with an agent. */
     machines: call('listMachines'),
     addMachine: call('addMachine'),
+    connectMachine: call('connectMachine'),
+    prepareMachines: call('prepareMachines'),
     removeMachine: call('removeMachine'),
     /** Where the daemon listens for browsers. It first reads `[page]` of fleet.toml again. */
     page: call('getPage'),

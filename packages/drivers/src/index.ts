@@ -1,3 +1,4 @@
+export { placeholderCredentials } from '@idunn/router';
 export * from './build/bubblewrap/index.ts';
 export { createContainerRunner } from './build/container-runner/runner.ts';
 export * from './build/git/index.ts';

@@ -13,7 +13,7 @@ import type {
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { HostPort, Plan, ReleaseService, RouteContract, StateContract } from '@idunn/release';
+import type { HostPort, Plan, ReleaseService, RouteContract, StateContract, ToolProvider } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';
@@ -47,7 +47,7 @@ export interface Host extends MachinePorts {
 }
 
 /** The host of the Linux machine that this process runs on. */
-export interface LocalHost extends Host {
+export interface LocalHost extends Host, ToolProvider {
   readonly release: ReleaseService;
   readonly workload: WorkloadPort & { readonly capabilities: WorkloadCapabilities };
   readonly backups: HostBackups;
@@ -65,7 +65,7 @@ export interface LocalHost extends Host {
   readonly doctor: HostDoctor;
   readonly containers: ProjectContainers;
   readonly tryProjects: () => Promise<DriverTrial>;
-  /** Servers run only on the daemon's machine. Absent on Windows. */
+  /** Absent on Windows. */
   readonly redisWrites?: ReadRedisWrites;
   /** Copies a server's snapshot beside a backup of its app. `null` leaves that place empty. */
   readonly placeSnapshot: (snapshot: string | null, place: string) => Promise<void>;

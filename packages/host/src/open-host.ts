@@ -93,6 +93,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const {
     release: built,
     tools,
+    provideTools,
     facts,
     mover,
     fetchImage,
@@ -143,6 +144,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     workload: watched.workload(dispatch.workload({ ...workload, rehearse })),
     containers: watched.containers,
     release,
+    provideTools,
     ...(tools && { contracts: tools.contracts }),
     serverOf: async (state) => serverFor(servers, state)?.productOf(state) ?? ok(null),
     ...(migration && {

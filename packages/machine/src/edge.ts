@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, isIP, type Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { isPrivateAddress, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { WebSocket } from 'ws';
 import type { DialHub, MachineWire } from './connection.ts';
@@ -76,7 +77,17 @@ export async function listenForAgents(
   }
 }
 
-/** If `ca` is given, it is the PEM text of the only certificate authority trusted for a `wss` address. */
+const PIN = 'sha256';
+const hexOf = (fingerprint = ''): string => fingerprint.replaceAll(':', '').toLowerCase();
+
+/** The URL at which an agent accepts only the certificate with this SHA-256 fingerprint, under any host name. */
+export function withPin(url: string, fingerprint: string): string {
+  const pinned = new URL(url);
+  pinned.searchParams.set(PIN, hexOf(fingerprint));
+  return pinned.href;
+}
+
+/** If `ca` is given, it is the PEM text of the only certificate authority trusted for a `wss` address without a pin. */
 export const dialHub =
   (url: string, ca?: string): DialHub =>
   async (signal) => {
@@ -87,9 +98,19 @@ export const dialHub =
     const host = address.hostname.replace(/^\[|\]$/g, '');
     if (address.protocol === 'ws:' && isIP(host) !== 0 && !isPrivateAddress(host)) return needsTls(host);
     const { WebSocket } = await import('ws');
-    const socket = new WebSocket(address, { ...FRAMES, ...(ca === undefined ? {} : { ca }) });
+    const pin = address.searchParams.get(PIN);
+    const trust = pin === null ? ca !== undefined && { ca } : { rejectUnauthorized: false };
+    const socket = new WebSocket(address, { ...FRAMES, ...trust });
     const abort = (): void => socket.terminate();
     const dialled = new Promise<Outcome<MachineWire>>((resolve) => {
+      // This comes before `open`, so no message passes in either direction until the pin is checked.
+      socket.once('upgrade', ({ socket: peer }) => {
+        const shown = peer instanceof TLSSocket ? peer.getPeerX509Certificate() : undefined;
+        if (pin === null || (shown !== undefined && hexOf(shown.fingerprint256) === hexOf(pin))) return;
+        const remedy = 'If the daemon has a new certificate, run idunn machine add for this machine again.';
+        resolve(refused(refusal('hub-not-trusted', `${address.host} shows another certificate.`, { remedy })));
+        socket.terminate();
+      });
       socket.once('open', () => resolve(ok(wireOf(socket))));
       socket.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
         // OpenSSL's own text differs at each attempt, and the agent logs a reason only when it changes.

@@ -1,7 +1,7 @@
 export type * from './connection.ts';
 // Aliases that keep the released names.
 export type { CallDeps as CallMeans, MachineRegistry as MachineBook } from './connection.ts';
-export { type AgentListener, dialHub, listenForAgents } from './edge.ts';
+export { type AgentListener, dialHub, listenForAgents, withPin } from './edge.ts';
 export { createHub, type MachineHub, type MachineHubOptions } from './hub.ts';
 export { type JoinHubOptions, joinHub } from './join.ts';
 export { isOpenInvitation, makeJoinCode } from './join-code.ts';
@@ -14,7 +14,9 @@ export { type RemoteOptions, type RemotePorts, remotePorts } from './ports/remot
 export type { CallSubject } from './ports/row.ts';
 export { type SealSecret, type SecretsPort, storedSecretsOf } from './ports/secret-calls.ts';
 export { type ServedPorts, type ServeOptions, servePorts } from './ports/serve-ports.ts';
+export type { AgentSetup } from './ports/setup-calls.ts';
 export { AgentRefused } from './ports/stubs.ts';
+export type { AgentServers } from './ports/tool-calls.ts';
 export type { TransferPort, UploadKind } from './ports/transfer-calls.ts';
 export * from './ports/upkeep-port.ts';
 export { createResponder, type Responder, type ResponderOptions } from './responder.ts';

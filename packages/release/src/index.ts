@@ -139,6 +139,7 @@ export { isPublicRegistry } from './plan/preview-build.ts';
 export { compileRoute } from './plan/route.ts';
 export { boundSecrets, plannedSecrets, registryLogin, sourceOf, withCommandSecrets } from './plan/secrets.ts';
 export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
+export { needsOfBinding, type ServiceNeeds } from './plan/service-needs.ts';
 export {
   explicitWaits,
   holdMsFor,
@@ -164,6 +165,7 @@ export type * from './ports/release-port.ts';
 export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
+export type { ProvidedTools, ToolOrder, ToolProvider } from './ports/tool-port.ts';
 export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
 export {
   addressValue,

@@ -37,7 +37,7 @@ export const machineList = z.object({
   machines: z.array(machineAnswer),
 });
 
-/** The only response that contains a join code. */
+/** Only this response and `machineConnection` contain a join code. */
 export const machineInvitation = z.object({
   schema: z.literal('idunn.machine-invitation/v1'),
   name: z.string(),
@@ -59,6 +59,64 @@ const why = { reason: z.exactOptional(z.string().max(500)) };
 export const addMachineRequest = z.strictObject({ name: z.string().min(1).max(253), ...why });
 export const removeMachineRequest = z.strictObject({ destroyed: z.boolean(), ...why });
 
+const host = z.string().regex(/^[\w.:-]{1,253}$/);
+
+export const connectMachineRequest = z.strictObject({
+  /** Where an operator's ssh reaches the machine. */
+  ssh: z.string().min(1).max(400),
+  hostName: z.string().max(253),
+  /** The key of the agent that is installed there. */
+  publicKey: z.string().min(1).max(200),
+  /** By default, the name under which that agent has joined, or else the host name. */
+  name: z.exactOptional(z.string().min(1).max(253)),
+  /** Where the agent must dial. By default it tries `reachedAt`, and the daemon's own addresses. */
+  address: z.exactOptional(z.strictObject({ host, port: z.exactOptional(z.int().min(1).max(65_535)) })),
+  /** Where the caller has reached the daemon's machine. */
+  reachedAt: z.exactOptional(host),
+  ...why,
+});
+
+export const machineConnection = z.object({
+  schema: z.literal('idunn.machine-connection/v1'),
+  name: z.string(),
+  /** The agent joins at the first that answers. */
+  urls: z.array(z.string()),
+  code: z.string(),
+  /** This agent has joined this fleet before. */
+  isKnown: z.boolean(),
+});
+
+export const prepareMachinesRequest = z.strictObject({
+  services: z.array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/)).max(1_000),
+  /** By default, the machines that their bindings name. */
+  machine: z.exactOptional(z.string().max(253)),
+});
+
+/** What agent.toml lacks, and the users that the machine may lack. */
+export const missingGrants = z.object({
+  targets: z.array(z.string()),
+  powers: z.array(z.string()),
+  programs: z.array(z.string()),
+  places: z.array(z.string()),
+  grants: z.array(z.object({ target: z.string(), grant: z.string() })),
+  users: z.array(z.object({ name: z.string(), group: z.string() })),
+});
+
+export const unpreparedMachine = z.object({
+  name: z.string(),
+  /** `null` if its agent was installed by hand. `command` runs the agent there. */
+  ssh: z.string().nullable(),
+  command: z.string(),
+  publicKey: z.string(),
+  missing: missingGrants,
+});
+
+export const machinePreparation = z.object({
+  schema: z.literal('idunn.machine-preparation/v1'),
+  /** Those whose owner must still grant something. */
+  machines: z.array(unpreparedMachine),
+});
+
 export type TargetMachine = z.infer<typeof targetMachine>;
 export type MachineAnswer = z.infer<typeof machineAnswer>;
 export type MachineList = z.infer<typeof machineList>;
@@ -66,3 +124,9 @@ export type MachineInvitation = z.infer<typeof machineInvitation>;
 export type MachineRemoval = z.infer<typeof machineRemoval>;
 export type AddMachineRequest = z.infer<typeof addMachineRequest>;
 export type RemoveMachineRequest = z.infer<typeof removeMachineRequest>;
+export type ConnectMachineRequest = z.infer<typeof connectMachineRequest>;
+export type MachineConnection = z.infer<typeof machineConnection>;
+export type PrepareMachinesRequest = z.infer<typeof prepareMachinesRequest>;
+export type MissingGrants = z.infer<typeof missingGrants>;
+export type UnpreparedMachine = z.infer<typeof unpreparedMachine>;
+export type MachinePreparation = z.infer<typeof machinePreparation>;

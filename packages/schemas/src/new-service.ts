@@ -104,6 +104,8 @@ export const startEmptyRequest = z.strictObject({ ...reasonShape, operationId })
 export const serverAdded = z.object({
   schema: z.literal('idunn.server-added/v1'),
   server: z.string(),
+  /** Omitted on the daemon's own machine. */
+  machine: z.exactOptional(z.string()),
   variables: z.array(z.string()),
   notes: z.array(z.string()),
   /** What the repository must have before the app can be deployed again. */

@@ -40,7 +40,11 @@ export interface Sshd {
   start(variables: Variables, argv: readonly string[], input?: string | Uint8Array | null): Running;
 }
 
-export async function startSshd(t: Scope): Promise<Sshd> {
+/** `enter` is a command that starts each sshd elsewhere. Logins get the `variables`, written as `NAME=VALUE`. */
+export async function startSshd(
+  t: Scope,
+  place: Partial<Record<'enter' | 'variables', readonly string[]>> = {},
+): Promise<Sshd> {
   const work = mkdtempSync('/tmp/issh-');
   const [home, laptop, authorizedKeys] = [join(work, 'home'), join(work, 'my laptop'), join(work, 'authorized_keys')];
   const [ownBin, serverBin] = [join(work, 'bin'), join(home, '.local/bin')];
@@ -55,7 +59,7 @@ export async function startSshd(t: Scope): Promise<Sshd> {
   const settings = [
     `HostKey ${work}/host`,
     `AuthorizedKeysFile ${authorizedKeys}`,
-    `SetEnv HOME=${home} PATH=/usr/bin:/bin`,
+    `SetEnv HOME=${home} PATH=/usr/bin:/bin ${place.variables?.join(' ') ?? ''}`,
     'StrictModes no',
     'UsePAM no',
     'PermitUserRC no',
@@ -71,7 +75,8 @@ export async function startSshd(t: Scope): Promise<Sshd> {
   const server = createServer({ noDelay: true }, (socket) => {
     connections += 1;
     const words = ['-i', '-f', join(work, 'sshd_config'), '-E', join(work, 'sshd.log')];
-    const sshd = spawn(SSHD, words, { stdio: ['pipe', 'pipe', 'ignore'] });
+    const [first = SSHD, ...rest] = [...(place.enter ?? []), SSHD, ...words];
+    const sshd = spawn(first, rest, { stdio: ['pipe', 'pipe', 'ignore'] });
     sockets.add(socket.on('error', () => undefined).on('close', () => sshd.stdin.end()));
     socket.pipe(sshd.stdin.on('error', () => undefined));
     sshd.stdout.pipe(socket);

@@ -14,6 +14,7 @@ import { offerDaemon } from '../fleet/offer-daemon.ts';
 import { targetIn, textAt } from '../init/again.ts';
 import { bindingFileOf } from '../init/drafts.ts';
 import { openWorkTree, type WorkTree } from '../init/work-tree.ts';
+import { grantOnMachine } from '../machines/grant.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { createUsers, setUpFleet } from '../setup/target-users.ts';
@@ -69,9 +70,11 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     reportForProject(context, { target: app, idunn }, prepared.value, prepared.value.project);
     return answered(EXIT.done);
   }
-  const { server: target, variables, recipe, changed, isNew, startsEmpty, moved } = prepared.value;
+  const { server: target, machine, variables, recipe, changed, isNew, startsEmpty, moved } = prepared.value;
   const created = environment.root ? await createUsers(environment, located.directory, target) : answered(null);
   if (!created.ok) return created;
+  const granted = machine === undefined ? answered(null) : await grantOnMachine(context, machine, [target], options);
+  if (!granted.ok) return take('undo').then(() => granted);
   // With --json, the output is one document, and the progress goes to standard error.
   const shown = json ? { ...environment, out: environment.err } : environment;
   // To `up`, a port is that of a Compose project.

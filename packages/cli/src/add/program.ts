@@ -27,6 +27,7 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
     .option('--variable <name>', 'also set this variable; its ending, such as _HOST, says to what', collect)
     .option('--port <port>', 'a new server’s port on loopback (default: a free one)', portNumber)
     .option('--replace', 'leave a hosted server, a SQLite file with data or another major version for an empty server')
+    .option('--yes', 'allow what the server needs on the service’s machine, without asking')
     .addOption(reason)
     .addOption(plain)
     .addOption(verbose)

@@ -18,6 +18,7 @@ import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { askUntilAnswered, reject, rejectTried, run } from '../follow/submit.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { expectOf } from '../program/preconditions.ts';
 import { regionHomes } from '../region/homes.ts';
 import { batchesOf, type Waits, waitsOf } from '../region/order.ts';
@@ -29,6 +30,7 @@ import { renderBatch, renderBatchPlan, renderScheduled } from './render.ts';
 
 export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly operationId?: string;
+  readonly yes?: true;
   readonly parallel?: number;
   readonly ref?: string;
   readonly from?: string;
@@ -63,6 +65,8 @@ export async function batchCommand(
     refuse(environment, context.json, { code: 'words-invalid', reason, remedy: 'Run one command for each service.' });
     return EXIT.usage;
   }
+  const granted = kind === 'up' ? await grantForDeployment(context, names.value, options) : null;
+  if (granted?.ok === false) return refuse(environment, context.json, granted.refusal);
   const { asked, parts } =
     kind === 'up'
       ? await toDeploy(context, subjects, names.value, options)

@@ -26,6 +26,7 @@ const FOR_INIT = [
   'tcp',
   'volume',
   'registryUser',
+  'machine',
   'json',
 ] as const;
 

@@ -15,6 +15,7 @@ import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { enterProject, LACKS_ANSWERS } from '../project/enter.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
 import type { ProjectOptions } from '../project/options.ts';
@@ -73,6 +74,8 @@ export async function up(environment: Environment, target: string, options: UpOp
   const entered = image === null ? await enterProject(context, target, options) : null;
   if (entered?.ok === false) return reject(context, target, entered.refusal);
   const { meaning = { kind: 'other' } as const, commit } = entered?.value ?? {};
+  const granted = await grantForDeployment(context, [target], options);
+  if (!granted.ok) return reject(context, target, granted.refusal);
   const mayAsk = meaning.kind === 'other' && options.ref === undefined && dialogueOf(environment, options) !== null;
   if (mayAsk && (await wasNeverLive(context, target))) {
     const prepared = await (await import('../try/commit.ts')).prepareFirstUp(context, target, options);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { homedir } from 'node:os';
 import { createInterface } from 'node:readline/promises';
+import type { Answer, UnpreparedMachine } from '@idunn/client';
 import type { InstallEnvironment } from '@idunn/install/system';
 import { ownUser } from '@idunn/kernel';
 import type { WorkTree } from '../init/work-tree.ts';
@@ -16,6 +17,8 @@ export interface TextOutput {
 
 /** The laptop that started a command on this server through `--host`. */
 export interface RemoteCaller {
+  /** Has the laptop ask its user, and grant by its own ssh. */
+  readonly grant?: (machine: UnpreparedMachine) => Promise<Answer<null>>;
   /** How a command line begins there that reaches this fleet. */
   readonly idunn: string;
   /** The fleet's directory here. `null` if there is no fleet yet, and none is named. */

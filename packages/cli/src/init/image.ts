@@ -29,6 +29,8 @@ export interface ImageOptions extends InitOptions {
   readonly containerPort?: number;
   readonly volume?: readonly string[];
   readonly registryUser?: string;
+  /** The machine of a new service. */
+  readonly machine?: string;
   /** `up` goes on, and its standard output is for the deployment. */
   readonly forUp?: true;
 }
@@ -81,6 +83,10 @@ async function bindImage(
   if (before !== null && !hasImage(before)) {
     return declined('init-exists', `${file} is not for an image; nothing was written`, 'Choose another name.');
   }
+  if (before !== null && options.machine !== undefined && !before.includes(`node = "${options.machine}"`)) {
+    const remedy = `Leave out --machine, or first run idunn move ${target} ${options.machine}.`;
+    return declined('init-exists', `${target} is on another machine; nothing was written`, remedy);
+  }
   const free = await checkNamesFree(fleet.directory, target, (options.prefix ?? options.port) ? [] : domain);
   if (!free.ok) return free;
   // Only the daemon can read a stored token.
@@ -88,7 +94,7 @@ async function bindImage(
   const facts = hasLogin ? answered(null) : await lookUpImage({ fleet, image });
   if (!facts.ok) return facts;
   const isRouted = domain.length > 0 || options.port !== undefined;
-  const service = { ...imageServiceOf(facts.value, options, isRouted), target, args };
+  const service = { ...imageServiceOf(facts.value, options, isRouted), target, args, node: options.machine };
   const site = await setUpFleet(environment, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const users = createsUsers && before === null ? await chooseUsers(fleet.directory, target, false) : [];
@@ -114,7 +120,7 @@ async function bindImage(
     for (const one of files) {
       await (one.path === file && before !== null ? replaceFile(file, text, false) : writeOnce(one.path, one.text));
     }
-    if (text.includes(JSON.stringify(fleet.stateRoot))) await makeOwnDirectory(fleet.stateRoot);
+    if (!options.machine && text.includes(JSON.stringify(fleet.stateRoot))) await makeOwnDirectory(fleet.stateRoot);
   } catch (error) {
     return declined('init-not-written', String(error), 'Run it as the user whose fleet it is; for root, with sudo.');
   }

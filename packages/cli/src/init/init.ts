@@ -176,8 +176,8 @@ async function decidedBefore(
   const keepsPort = port !== undefined && (options.domain === undefined || decided.domain !== undefined);
   const node = fleet.ok ? await boundCluster(fleet.value.directory, target) : undefined;
   const cluster = node && binding && { node, ...clusterChoicesIn(binding) };
-  // Idunn installs no language on another machine.
-  const isElsewhere = /^(?:node *= *"(?!local")|\[region\])/m.test(binding ?? '');
+  // A service elsewhere gets installed languages only if it has them already, because its agent may be too old.
+  const isElsewhere = /^(?:node *= *"(?!local")|\[region\])/m.test(binding ?? '') && !/^tools *=/m.test(binding ?? '');
   return { target, isElsewhere, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }
 

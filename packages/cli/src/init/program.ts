@@ -61,7 +61,11 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
       finish(await init(environment, words, command.optsWithGlobals()));
     });
   const ofRepository = ['repository', 'state', 'postgres', 'builder', 'tests', 'embedded', 'push'];
-  imageOptions(initCommand, ofRepository, [new Option('--for-up').hideHelp()]);
+  imageOptions(
+    initCommand,
+    ofRepository,
+    ['--for-up', '--machine <name>'].map((flags) => new Option(flags).hideHelp()),
+  );
   idunn
     .command('try')
     .description('build and start the app on throwaway data, and print one patch for what it needs')

@@ -1,11 +1,26 @@
-import type { Command } from 'commander';
+import type { ConnectMachineRequest } from '@idunn/client';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { machineName } from '../program/arguments.ts';
+import { machineName, portNumber } from '../program/arguments.ts';
 import { type Finish, reason } from '../program/options.ts';
+import { hostOf, type SshHost } from '../remote/host.ts';
 
 const HELP = `
 The agent on the other machine dials in to the address under [machines] in fleet.toml. This daemon decides everything.
-For services that move between machines, see idunn region. To command a server from a laptop, use --host.`;
+For failover, see idunn region. To command a server from a laptop, use --host.`;
+
+function serverOrName(text: string): SshHost | string {
+  const server = /[@:.]/.test(text) ? hostOf(text) : machineName(text);
+  if (server !== null) return server;
+  throw new InvalidArgumentError('Expected USER@SERVER, ssh://[USER@]SERVER[:PORT], or a name of a-z, 0-9 and -.');
+}
+
+function daemonAddress(text: string): ConnectMachineRequest['address'] {
+  const [, name, host = name, port] = /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d+))?$/i.exec(text) ?? [];
+  if (host === undefined || !URL.canParse(`wss://${text}`))
+    throw new InvalidArgumentError('Expected HOST or HOST:PORT, with an IPv6 address in brackets.');
+  return { host, ...(port !== undefined && { port: portNumber(port) }) };
+}
 
 /** The commands for machines that have an agent and no daemon. */
 export function machineCommands(idunn: Command, environment: Environment, finish: Finish): void {
@@ -15,12 +30,37 @@ export function machineCommands(idunn: Command, environment: Environment, finish
     .addHelpText('after', HELP);
   machine
     .command('add')
-    .description('invite a machine: print a join code that works once, and the steps to take there')
-    .argument('<machine>', 'the name by which bindings choose it', machineName)
+    .description('install the agent on a server by ssh, and connect it; repeat it to update the agent')
+    .argument('<machine>', 'USER@SERVER or ssh://…; a plain name only prints a join code', serverOrName)
+    .option('--name <name>', 'the machine’s name (default: the server’s host name)', machineName)
+    .option('--address <host[:port]>', 'where the server reaches the daemon (default: found by trying)', daemonAddress)
+    .option('--archive <file>', 'install this archive (default: one made from this command)')
+    .option('--yes', 'install without asking')
     .addOption(reason)
-    .action(async (name: string, _options, command: Command) => {
+    .action(async (typed: string | SshHost, { name, address, archive }, command: Command) => {
+      if (typeof typed !== 'string') {
+        const { machineAddServer } = await import('./add-server.ts');
+        return finish(await machineAddServer(environment, typed, command.optsWithGlobals()));
+      }
+      if (name ?? address ?? archive) command.error('error: --name, --address and --archive need USER@SERVER');
       const { machineAdd } = await import('./machine.ts');
-      finish(await machineAdd(environment, name, command.optsWithGlobals()));
+      finish(await machineAdd(environment, typed, command.optsWithGlobals()));
+    });
+  machine
+    .command('allow')
+    .description('on an added machine, as root: grant what a command without ssh to it has asked for')
+    .argument('<key=value...>', 'targets, powers, programs, places, users or grants.SERVICE')
+    .addOption(new Option('--agent-key <key>').hideHelp())
+    .action(async (words: string[], _options, command: Command) => {
+      const { machineAllow } = await import('./on-machine.ts');
+      finish(await machineAllow(environment, words, command.optsWithGlobals()));
+    });
+  machine
+    .command('install', { hidden: true })
+    .description('the steps of machine add on the new server')
+    .argument('[connection]', 'the daemon’s answer')
+    .action(async (connection: string | undefined) => {
+      finish(await (await import('./on-machine.ts')).machineInstall(environment, connection));
     });
   machine
     .command('agent')

@@ -20,7 +20,7 @@ export const renderInvitation = ({ name, url, code, expiresAt }: MachineInvitati
 export function renderMachineList({ listener, machines }: MachineList, nowMs: number, style: Style): string[] {
   const lines =
     machines.length === 0
-      ? ['There is no other machine; idunn machine add NAME invites one.']
+      ? ['There is no other machine; idunn machine add USER@SERVER adds one.']
       : machineTable(machines, nowMs, style);
   if (listener?.problem === null || (listener === null && machines.every(({ state }) => state === 'removed'))) {
     return lines;

@@ -126,7 +126,6 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
         'updateTools',
         'image',
         'allowRoot',
-        'yes',
         ...SETTINGS,
       );
       const { batchCommand } = await import('../batches/batch.ts');

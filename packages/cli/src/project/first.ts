@@ -13,6 +13,7 @@ import {
 } from '@idunn/init';
 import { giveValues } from '../deploy/image.ts';
 import type { ProjectClone } from '../edge/project-clone.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf, settingOfFiles } from './files.ts';
 import { askGrants } from './grants.ts';
@@ -49,6 +50,8 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
   if (!dotEnv.ok) return dotEnv;
   const chosen = environment.variable('COMPOSE_PROFILES') ?? dotEnv.value?.get('COMPOSE_PROFILES') ?? '';
   const profiles = project.value.dockerfile === undefined ? (chosen.match(/[^\s,]+/g) ?? []) : [];
+  const granted = options.machine ? await grantForDeployment(context, [target], options, options.machine) : null;
+  if (granted?.ok === false) return granted;
   const drafted = await client.draftProject(target, {
     ...settingOfFiles(project.value),
     profiles,

@@ -1,5 +1,6 @@
 import { type Answer, answered } from '@idunn/client';
 import type { Context } from '../context.ts';
+import { grantForDeployment } from '../machines/grant.ts';
 import { askGrants } from './grants.ts';
 import type { NameMeaning } from './name-meaning.ts';
 import type { ProjectOptions } from './options.ts';
@@ -34,5 +35,6 @@ export async function askForMore(
   if (!survey.ok || survey.value.neededGrants.length === 0) return survey.ok ? answered(true) : survey;
   const grants = await askGrants(dialogue, survey.value, { question: 'Allow that, and deploy?', isFirst: false });
   const changed = grants.ok ? await context.client.changeProject(target, { grants: [...grants.value] }) : grants;
-  return changed.ok ? answered(true) : changed;
+  const granted = changed.ok ? await grantForDeployment(context, [target], options) : changed;
+  return granted.ok ? answered(true) : granted;
 }

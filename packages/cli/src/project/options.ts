@@ -70,7 +70,6 @@ export const settingOfTags = ({ followTags }: ProjectOptions): { followTags?: st
 export const projectOptions = (): readonly Option[] => [
   ...[
     new Option('--compose <file>', 'run this compose file or Dockerfile; repeat it for overrides').argParser(collect),
-    new Option('--machine <name>', 'run a new project on this machine, which has an agent').argParser(machineName),
     new Option('--website <container:port>', 'what visitors reach, or none').argParser(website),
     new Option('--follow-tags <time>', 'try new images and update, daily at a time such as 04:00; or off').argParser(
       timeOfDay,
@@ -79,9 +78,10 @@ export const projectOptions = (): readonly Option[] => [
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
     new Option('--upgrade-database', 'dump PostgreSQL, and load it into its new major version'),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
-  new Option('--yes', 'ask nothing: commit a first recipe and its patch, or take a compose file’s defaults').conflicts([
-    'image',
-    'at',
-  ]),
+  new Option('--machine <name>', 'run a new project or image on this machine').argParser(machineName).conflicts('at'),
+  new Option(
+    '--yes',
+    'ask nothing: commit a first recipe and its patch, take defaults, grant a machine’s powers',
+  ),
   new Option(NAMED_AFTER_FOLDER).hideHelp(),
 ];

@@ -1,5 +1,5 @@
 // A command that works on the server's files runs there, over one stream of the bridge. Each message is a line of JSON.
-// The laptop sends a `CommandStart`, and then one reply for each `ask` and `writeRecipe`.
+// The laptop sends a `CommandStart`, and then one reply for each `ask`, `writeRecipe` and `grant`.
 import type { Duplex } from 'node:stream';
 import type { TextOutput } from '../edge/environment.ts';
 import type { WorkTreeContent } from '../init/work-tree.ts';
@@ -16,12 +16,18 @@ export interface CommandStart {
   readonly out: Omit<TextOutput, 'write'>;
   readonly err: Omit<TextOutput, 'write'>;
   readonly variables: Readonly<Record<string, string | undefined>>;
+  /** The laptop answers `grant`. */
+  readonly grants?: true;
   /** Only for `init`. */
   readonly workTree?: WorkTreeContent;
 }
 
 export type CommandMessage =
-  | { readonly kind: 'out' | 'err' | 'ask' | 'writeRecipe'; readonly text: string; readonly name?: string | undefined }
+  | {
+      readonly kind: 'out' | 'err' | 'ask' | 'writeRecipe' | 'grant';
+      readonly text: string;
+      readonly name?: string | undefined;
+    }
   | { readonly kind: 'exit'; readonly code: number };
 
 export const sendMessage = (stream: Duplex, message: CommandStart | CommandMessage | string | null): void =>

@@ -28,7 +28,7 @@ const REMOTE: ReadonlySet<string> = new Set(
 const ON_SERVER: ReadonlySet<string> = new Set(
   [
     ['init', 'try', 'add', 'setup', 'upgrade', 'doctor', 'access list', 'access remove'],
-    ['postgres setup', 'mysql setup'],
+    ['postgres setup', 'mysql setup', 'machine install', 'machine allow'],
     ['engage', 'clear', 'status'].flatMap((verb) => [`freeze ${verb}`, `hold ${verb}`]),
   ].flat(),
 );

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { type Answer, answered, declined } from '@idunn/client';
-import type { Environment, TextOutput } from '../edge/environment.ts';
+import type { Environment, RemoteCaller, TextOutput } from '../edge/environment.ts';
 import type { WorkTree } from '../init/work-tree.ts';
 import { COMMAND_PATH, type CommandMessage, DISPLAY_VARIABLES, messagesOf, sendMessage } from './command-stream.ts';
 import { isRemembered, rememberedServer } from './remembered.ts';
@@ -9,7 +9,7 @@ import { SshTunnel } from './tunnel.ts';
 
 const displayOf = ({ terminal, columns, rows }: TextOutput): Omit<TextOutput, 'write'> => ({ terminal, columns, rows });
 
-interface ServerCommand {
+interface ServerCommand extends Pick<RemoteCaller, 'grant'> {
   readonly workTree?: WorkTree;
   readonly onceReached?: () => Promise<void>;
 }
@@ -28,14 +28,14 @@ export function runOnServer(
 export async function runThrough(
   environment: Environment,
   server: SshTunnel,
-  { workTree, onceReached }: ServerCommand,
+  { onceReached, ...command }: ServerCommand,
 ): Promise<Answer<number>> {
   const opened = await server.open('POST', COMMAND_PATH);
   if (!opened.ok) return opened;
   await onceReached?.();
   const isDefault = isRemembered(await rememberedServer(environment.directory), server.destination);
   const idunn = isDefault && !environment.variable('IDUNN_FLEET') ? 'idunn' : server.idunn;
-  const code = await converse(environment, opened.value, idunn, workTree);
+  const code = await converse(environment, opened.value, idunn, command);
   const reason = `the connection to ${server.name} broke before the command had ended`;
   return code === null ? declined('host-lost', reason, 'It may have finished there. Run it again.') : answered(code);
 }
@@ -44,7 +44,7 @@ async function converse(
   environment: Environment,
   stream: Duplex,
   idunn: string,
-  workTree?: WorkTree,
+  { workTree, grant }: ServerCommand,
 ): Promise<number | null> {
   sendMessage(stream, {
     argv: environment.argv,
@@ -53,6 +53,7 @@ async function converse(
     err: displayOf(environment.err),
     variables: Object.fromEntries(DISPLAY_VARIABLES.map((name) => [name, environment.variable(name)])),
     ...(workTree && { workTree }),
+    ...(grant && { grants: true }),
   });
   for await (const message of messagesOf(stream) as AsyncIterable<CommandMessage>) {
     switch (message.kind) {
@@ -64,6 +65,9 @@ async function converse(
         break;
       case 'ask':
         sendMessage(stream, await environment.ask(message.text));
+        break;
+      case 'grant':
+        sendMessage(stream, grant ? JSON.stringify(await grant(JSON.parse(message.text))) : null);
         break;
       case 'writeRecipe': {
         const written =

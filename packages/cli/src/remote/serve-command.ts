@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { type Answer, declined, type UnpreparedMachine } from '@idunn/client';
 import type { Environment, TextOutput } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { type CommandStart, DISPLAY_VARIABLES, messagesOf, sendMessage } from './command-stream.ts';
@@ -13,7 +14,7 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     write: (text) => sendMessage(stream, { kind, text }),
   });
   const request = async (
-    kind: 'ask' | 'writeRecipe',
+    kind: 'ask' | 'writeRecipe' | 'grant',
     text: string,
     name?: string,
   ): Promise<string | null | undefined> => {
@@ -24,6 +25,10 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     const failure = await request('writeRecipe', text, name);
     if (failure !== null) throw new Error(failure ?? 'the connection broke');
   };
+  const grant = async (machine: UnpreparedMachine): Promise<Answer<null>> => {
+    const reply = await request('grant', JSON.stringify(machine));
+    return reply ? (JSON.parse(reply) as Answer<null>) : declined('host-lost', 'the connection broke', 'Run it again.');
+  };
   const workTree = start.workTree && { ...start.workTree, writeRecipe };
   const remote: Environment = {
     ...environment,
@@ -32,7 +37,7 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     err: output('err'),
     variable: (name) => (DISPLAY_VARIABLES.includes(name) ? start.variables[name] : environment.variable(name)),
     ask: async (question) => (await request('ask', question)) ?? null,
-    caller: { idunn: start.idunn, fleet, ...(workTree && { workTree }) },
+    caller: { idunn: start.idunn, fleet, ...(workTree && { workTree }), ...(start.grants && { grant }) },
   };
   const code = await environment.runCommand(remote).catch((error: unknown) => {
     remote.err.write(`${error instanceof Error ? error.stack : String(error)}\n`);

@@ -1,4 +1,4 @@
-import type { Answer } from '@idunn/client';
+import type { Answer, UnpreparedMachine } from '@idunn/client';
 import type { Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetHere } from '../program/here.ts';
@@ -24,8 +24,12 @@ export async function onServer(
       // A Compose project has no recipe from which the server could read its name.
       const isNamed = 'to' in command.opts() || (tree.ok && tree.value.recipe !== null);
       const argv = [...environment.argv, ...(isNamed ? [] : ['--to', await targetHere(environment, command)])];
-      return runOnServer({ ...environment, argv }, destination, tree.ok ? { workTree: tree.value } : {});
+      const grant = async (machine: UnpreparedMachine): Promise<Answer<null>> =>
+        (await import('../machines/ask-owner.ts')).askAndGrant(environment, machine, command.optsWithGlobals());
+      return runOnServer({ ...environment, argv }, destination, { grant, ...(tree.ok && { workTree: tree.value }) });
     }
+    case 'machine allow':
+      return runOnServer(environment, { ...destination, mayLackFleet: true });
     case 'setup':
       return (await import('./setup.ts')).setUpServer(environment, destination, command.optsWithGlobals());
     case 'upgrade': {

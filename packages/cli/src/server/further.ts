@@ -10,15 +10,20 @@ import type { SshDestination } from '../remote/ssh.ts';
 import { printLines } from '../render/print.ts';
 import { isConfirmed } from '../setup/setup.ts';
 import { withUpload } from './install.ts';
-import { isEmpty, planServerSetup } from './plan.ts';
+import { type InstallPlan, isEmpty, planServerSetup, planServerUpgrade } from './plan.ts';
 import { planLines, START_DAEMON } from './setup.ts';
 import { type SurveyedServer, surveyServer } from './survey.ts';
+import { ownBuild } from './upgrade.ts';
 
 export interface FurtherServerOptions {
   /** Also creates a fleet there and starts its daemon, as `idunn setup` does. */
   readonly daemon: boolean;
   /** With `daemon`: also installs what Compose projects need. */
   readonly docker?: boolean | undefined;
+  /** Replaces an installed Idunn of another build. */
+  readonly update?: boolean;
+  /** The caller's own steps, for the list that the user confirms. */
+  readonly later?: readonly string[];
   readonly yes?: boolean | undefined;
   readonly json?: boolean | undefined;
   readonly archive?: string | undefined;
@@ -40,39 +45,60 @@ export const destinationAt = (environment: Environment, host: SshHost): SshDesti
 export const notConfirmed = (): Answer<never> =>
   declined('words-invalid', 'the plan was not confirmed, so nothing changed', 'Answer y on a terminal, or add --yes.');
 
-/** Asks once before it installs, and prints nothing with `json`. It keeps an installed Idunn, and can be repeated. */
+/** Asks once before it installs, and prints nothing with `json`. It can be repeated. */
 export async function installOnServer(
   environment: Environment,
   typed: SshHost,
-  { daemon, docker = false, yes = false, json = false, archive }: FurtherServerOptions,
+  { daemon, docker = false, update = false, later = [], yes = false, json = false, archive }: FurtherServerOptions,
 ): Promise<Answer<FurtherServer>> {
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
   const survey = await surveyServer(destinationAt(environment, typed));
   if (!survey.ok) return survey;
-  const planned = planServerSetup(typed, survey.value, false);
+  const needed = planServerSetup(typed, survey.value, false);
+  const planned = needed.ok && update ? await withUpdate(needed.value, survey.value, archive) : needed;
   if (!planned.ok) return planned;
   const { host, ...plan } = planned.value;
   const destination = destinationAt(environment, host);
   if (!isEmpty(plan)) {
-    say(...planLines(environment, planned.value, archive, daemon ? [START_DAEMON] : []));
+    say(...planLines(environment, planned.value, archive, daemon ? [START_DAEMON, ...later] : later));
     if (!(await isConfirmed(environment, { yes, json }))) return notConfirmed();
     const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }
   if (daemon) say(`Setting up the daemon${docker ? ' and Docker' : ''} on ${host.name}…`);
-  const started = daemon ? await startDaemon(environment, destination, docker) : answered(null);
+  const setup = ['setup', '--yes', ...(docker ? ['--docker'] : [])];
+  const started = daemon ? await runForJson(environment, destination, setup) : answered(null);
   return started.ok ? answered({ destination, survey: survey.value }) : started;
 }
 
-async function startDaemon(environment: Environment, server: SshDestination, docker: boolean): Promise<Answer<null>> {
+/** Replaces the server's command if it is another build than this one. A fleet there runs on from its own copy. */
+async function withUpdate<Plan extends InstallPlan & Pick<SshDestination, 'host'>>(
+  plan: Plan,
+  survey: SurveyedServer,
+  archive: string | undefined,
+): Promise<Answer<Plan>> {
+  const own = archive === undefined ? await ownBuild() : null;
+  // A clone that was never packed has nothing to upload.
+  if (plan.command !== null || (own === null && archive === undefined)) return answered(plan);
+  const upgrade = planServerUpgrade(plan.host, survey, own);
+  return upgrade.ok ? answered({ ...plan, command: upgrade.value.command }) : upgrade;
+}
+
+/** Runs a command with `--json` on a server that may have no fleet, and answers its document or its refusal. */
+export async function runForJson<T>(
+  environment: Environment,
+  server: SshDestination,
+  words: readonly string[],
+): Promise<Answer<T>> {
   let output = '';
   const out = { ...environment.out, write: (text: string): void => void (output += text) };
-  const argv = ['setup', '--yes', '--json', ...(docker ? ['--docker'] : [])];
-  const code = await runOnServer({ ...environment, argv, out }, { ...server, mayLackFleet: true });
+  const code = await runOnServer(
+    { ...environment, argv: [...words, '--json'], out },
+    { ...server, mayLackFleet: true },
+  );
   if (!code.ok) return code;
-  if (code.value === EXIT.done) return answered(null);
-  const { refusal } = (jsonOf(output) ?? {}) as { readonly refusal?: RefusalAnswer };
-  return refusal
-    ? { ok: false, refusal }
-    : decline('server-install-failed', `idunn setup on ${server.host.url} failed`);
+  const document = (jsonOf(output) ?? {}) as T & { readonly refusal?: RefusalAnswer };
+  if (code.value === EXIT.done) return answered(document);
+  if (document.refusal !== undefined) return { ok: false, refusal: document.refusal };
+  return decline('server-install-failed', `idunn ${words[0]} on ${server.host.url} failed`);
 }

@@ -44,7 +44,7 @@ export async function upgradeServer(
 }
 
 /** `null` in a clone that was never packed. */
-const ownBuild = (): Promise<{ version: string; build: string } | null> =>
+export const ownBuild = (): Promise<{ version: string; build: string } | null> =>
   readFile(join(ownPackage(), 'dist/version.json'), 'utf8').then(
     (text) => JSON.parse(text) as { version: string; build: string },
     () => null,

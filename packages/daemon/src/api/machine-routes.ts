@@ -8,7 +8,8 @@ import { serving } from './serve.ts';
 
 /** The machines with an agent, and the clusters. None of these waits for a machine. */
 export interface MachineParts {
-  add(name: string, by: Requester): Promise<Outcome<MachineInvitation>>;
+  /** With its `publicKey`, an agent that has joined is invited again. */
+  readonly add: (name: string, by: Requester, publicKey?: string) => Promise<Outcome<MachineInvitation>>;
   list(): Promise<MachineList>;
   remove(name: string, options: { readonly destroyed: boolean }, by: Requester): Promise<Outcome<MachineRemoval>>;
   /** `null` for a target of the daemon's own machine. */

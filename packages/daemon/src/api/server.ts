@@ -7,6 +7,7 @@ import { domainRoutes } from '../domains/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
+import { machineSetupRoutes } from '../machines/routes.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
 import { previewRoutes } from '../previews/routes.ts';
 import { whyNotFromPage } from '../project-binding/machine-grants.ts';
@@ -230,6 +231,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   eventsRoute(server, parts, events);
   const live = liveRoute(server, parts, events);
   stopsRoute(server, parts, knows, live);
+  machineSetupRoutes(server, parts);
   machineRoutes(server, parts, live);
   return server;
 }

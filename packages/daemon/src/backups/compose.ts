@@ -8,6 +8,7 @@ import { nextTime } from '@idunn/release';
 import type { BackupParts, OffsiteParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
+import { serversOn } from '../machines/servers.ts';
 import { composeOffsite } from '../offsite/compose.ts';
 import { localBackup } from '../offsite/local.ts';
 import { fileKeyPath, isCovered } from '../offsite/settings.ts';
@@ -106,7 +107,8 @@ export function composeBackups(
       uploader.taken();
       uploader.look();
       const answer = await answered(taken);
-      return answer.ok && to !== undefined ? withPartsBeside(drivers.hosts.local, answer.value) : answer;
+      if (!answer.ok || to === undefined) return answer;
+      return withPartsBeside(serversOn(drivers.hosts, engine.machineOf(target)), answer.value);
     },
     check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
     try: (...asked) => trials.try(...asked),

@@ -1,8 +1,8 @@
 // The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
 import type { BackupAnswer, Backups } from '@idunn/client';
 import type { BackupFile } from '@idunn/drivers';
-import type { LocalHost } from '@idunn/host';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, snapshotBeside } from '@idunn/kernel';
+import type { AgentServers } from '@idunn/machine';
 import type { Fleet } from '@idunn/release';
 import { backupOfServer, onlyDataIn, partsWithData, snapshotTaker, storesIn } from '../fleet/apps.ts';
 
@@ -38,14 +38,14 @@ export function partsOfListing(fleet: Fleet, app: string): Pick<Backups, 'partsW
   return { ...(parts.length > 0 && { partsWithData: parts }), ...(dataIn !== null && { dataIn }) };
 }
 
-/** A backup that was written elsewhere takes its snapshots along. Servers run only on the daemon's machine. */
-export async function withPartsBeside(host: LocalHost, backup: BackupAnswer): Promise<Outcome<BackupAnswer>> {
+/** A backup that was written elsewhere takes its snapshots along. */
+export async function withPartsBeside(host: AgentServers, backup: BackupAnswer): Promise<Outcome<BackupAnswer>> {
   const parts: NonNullable<BackupAnswer['parts']> = [];
   for (const part of backup.parts ?? []) {
     const file = snapshotBeside(backup.file, part.target);
     parts.push({ ...part, file: part.file && file });
     try {
-      await host.placeSnapshot(part.file, file);
+      await host.placeSnapshot(part.target, part.file, file);
     } catch (error) {
       const reason = `${backup.file} is written, but lacks the data of ${part.target}: ${messageOf(error)}.`;
       return refused(refusal('backup-failed', reason));

@@ -6,12 +6,21 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { freshSeed, type Outcome, randomIds, signingKeyFromSeed, systemClock, systemTimers } from '@idunn/kernel';
-import { dialHub, joinHub } from '@idunn/machine';
+import {
+  freshSeed,
+  type Outcome,
+  publicKeyOf,
+  randomIds,
+  signingKeyFromSeed,
+  systemClock,
+  systemTimers,
+} from '@idunn/kernel';
+import { dialHub, joinHub, withPin } from '@idunn/machine';
 import { pino } from 'pino';
 import { openDaemonContext } from '../context.ts';
 import { Agents } from './agents.ts';
 import { machineParts } from './compose.ts';
+import { connectMachine } from './connect.ts';
 import { MachineRecords } from './records.ts';
 
 const BY = { actor: 'login:ada', tenant: 'local' };
@@ -49,6 +58,7 @@ async function bench(t: TestContext) {
     context,
     agents,
     parts: machineParts(context, agents, { machineOf: () => 'raven' }),
+    port: (squatter.address() as AddressInfo).port,
     configure: () => appendFile(join(top, 'fleet.toml'), table),
     free: () => once(squatter.close(), 'close'),
     joinWith: async ({ url, code }: { url: string; code: string }, seed = freshSeed(), bootId = 'b') => {
@@ -130,4 +140,27 @@ test('the next daemon knows the last two signers of a target without asking its 
   assert.deepEqual([kept('app'), kept('other')], ['c,b', 'x']);
   await next.forget('app');
   assert.deepEqual([kept('app'), kept('other')], ['', 'x']);
+});
+
+test('a machine that is added by ssh joins at a pinned certificate, and only its own agent can join again', async (t) => {
+  const { context, parts, port, free, joinWith } = await bench(t);
+  await free();
+  const [seed, stranger] = [freshSeed(), freshSeed()];
+  const request = { ssh: 'ssh://root@web2', hostName: 'Web2.example.org', address: { host: '127.0.0.1', port } };
+  const connect = (own: typeof seed) => {
+    const publicKey = publicKeyOf(signingKeyFromSeed(own).privateKey);
+    return connectMachine(context, { ...parts, own: [] }, { ...request, publicKey }, BY);
+  };
+  const { name, urls, code } = must(await connect(seed));
+  const [url = ''] = urls;
+  assert.equal(name, 'web2');
+  assert.equal(await joinWith({ url: withPin(url, 'ab'.repeat(32)), code }, seed), 'hub-not-trusted');
+  assert.equal(await joinWith({ url: new URL(url).origin, code }, seed), 'hub-not-trusted');
+  assert.equal(await joinWith({ url, code }, seed), 'ok');
+
+  assert.equal(codeOf(await connect(stranger)), 'machine-exists');
+  const again = must(await connect(seed));
+  assert.deepEqual([again.urls, again.isKnown], [urls, true]);
+  assert.equal(await joinWith({ url, code: again.code }, stranger), 'join-code-used');
+  assert.equal(await joinWith({ url, code: again.code }, seed), 'ok');
 });

@@ -52,7 +52,7 @@ export function machineParts(
   }
 
   return {
-    async add(name, by) {
+    async add(name, by, publicKey) {
       const named = machineName.safeParse(name);
       if (!named.success) return not('machine-name-invalid', `The name of ${named.error.issues[0]?.message}.`);
       if (name === context.machine.name) return not('machine-name-invalid', `"${name}" is the daemon’s own machine.`);
@@ -72,7 +72,10 @@ export function machineParts(
       const { makeJoinCode, JOIN_CODE_MS, urlOf } = await hubCode();
       const { code, invitation } = makeJoinCode(ids, clock);
       const invited = (was: MachineRecord | null): MachineRecord | null => {
-        if (was?.removed === null && was.publicKey !== null) return null;
+        if (was?.removed === null && was.publicKey !== null) {
+          // A code that counts as used by a member lets only that agent repeat its join.
+          return was.publicKey === publicKey ? { ...was, invitation: { ...invitation, usedBy: publicKey } } : null;
+        }
         // I1: while the machine still has a target, it stays removed until the same agent joins again.
         const isHeld = was?.removed?.destroyed === false && was.signers.some((one) => isOn(name, one.target));
         if (isHeld) return { ...was, actor: by.actor, invitation };

@@ -14,6 +14,7 @@ import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
 import { sealSecretFor } from './secrets.ts';
+import { createStoreDirectories } from './store-directories.ts';
 import { whyTooOld } from './too-old.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
@@ -105,6 +106,15 @@ export class RunningHub {
       // An agent without a router may not know the field `route`, and would refuse all the questions.
       host: traffic === undefined ? { look: ({ route: _route, ...asked }) => host.look(asked) } : host,
       whyTooOld: (features) => whyTooOld(name, caller.greeting(), features),
+      provideTools: async ({ progress, onInstall, ...order }, signal) => {
+        let isInstalling = false;
+        const provided = await this.portsOf(name).tools?.provide(order, signal, (note) => {
+          if (!isInstalling) onInstall?.();
+          isInstalling = true;
+          progress(note);
+        });
+        return provided ?? refused(refusal('agent-too-old', `The agent of ${name} installs no languages or servers.`));
+      },
       canGate: () => workload.capabilities?.canGate === true,
       installed: (digest) => release.installed(digest),
       accepts: async (plan) => {
@@ -122,8 +132,10 @@ export class RunningHub {
         const generated = await generateSecrets(this.#context, plan.target, plannedSecrets(plan));
         if (!generated.ok) return generated;
         const accepted = await release.accepts(plan);
-        if (accepted.ok) await machines.noteSigner(name, plan.target, plan.signer);
-        return accepted;
+        if (!accepted.ok) return accepted;
+        await machines.noteSigner(name, plan.target, plan.signer);
+        const created = await createStoreDirectories(this.#context, this.portsOf(name), plan);
+        return created.ok ? accepted : created;
       },
     });
   }

@@ -14,6 +14,7 @@ const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {
   'secrets.give': ['stored-secret'],
   'exec.start': ['exec'],
   'projects.outline': ['compose'],
+  'tools.provide': ['tools', 'server'],
   'keys.create': ['keys'],
   'contracts.check': ['contracts'],
   'transfers.upload': ['push', 'prebuilt', 'builders', 'export'],

@@ -1,5 +1,5 @@
 // Adds a server, for `idunn add` and for the page. Each step plans from the files, so a new daemon can take the next.
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest } from '@idunn/client';
@@ -7,12 +7,9 @@ import {
   type AdditionOrder,
   addition,
   chooseServer,
-  dataDirectoryOf,
   firstPortOf,
-  freePort,
   isUnusedServer,
   serverBinding,
-  stateRootOf,
   uniqueUser,
   whyNotInstalled,
 } from '@idunn/init';
@@ -35,6 +32,7 @@ import type { ApiReply } from '../api/serve.ts';
 import { grantBinding, makeStateDirectories, recordGrant, resultOf } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import { servedLast } from '../verify/dossier.ts';
+import { prepareOnAgent, serverMachine } from './machine.ts';
 import { whyNotMoved } from './move.ts';
 import { addToProject } from './project.ts';
 import { dataInSqlite } from './sqlite-data.ts';
@@ -77,7 +75,9 @@ export async function addServer(deps: Deps, request: ServerRequest): Promise<Out
   additions.delete(target);
   if (request.operator) return taken;
   additions.set(target, 'adding');
-  void startServer(deps, target, request.by)
+  // The page cannot grant anything on another machine.
+  void prepareOnAgent(deps, target, `Run idunn add ${request.kind} --to ${request.app}, which asks for that.`)
+    .then((prepared) => (prepared.ok ? startServer(deps, target, request.by) : prepared))
     .then(async (started) => {
       const ended = await turns.take('drafts', () => takeStep(deps, request, started.ok ? 'link' : 'undo'));
       return started.ok ? ended : started;
@@ -101,7 +101,9 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const { bindings } = context.fleet.last.fleet;
   const bound = bindings.get(app);
   if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${app}.`));
-  const { source } = bound.binding;
+  const machine = await serverMachine({ context, drivers }, bound.binding);
+  if (!machine.ok) return machine;
+  const [{ source }, { node, isRoot }] = [bound.binding, machine.value];
   const head = sourceRequest(bound.binding, source.selection, source.commit ?? null);
   const fetches = !operator && step !== 'undo' && isFromGit(source);
   const commit = fetches ? await drivers.source.resolve(head, AbortSignal.timeout(FETCH_MS)) : null;
@@ -121,7 +123,8 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
     isUnused: step === 'prepare' ? isUnusedServer(targets) : () => true,
     dataIn(path) {
       if (step === 'undo' || dataRoot === undefined) return null;
-      return isGone ? 'has gone missing' : dataInSqlite(dataRoot, path);
+      if (isGone) return 'has gone missing';
+      return node === undefined ? dataInSqlite(dataRoot, path) : served && `may have data on ${node}`;
     },
     ...operator,
   };
@@ -129,17 +132,15 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const advice = (remedy: string) => (operator ? remedy : remedy.replace('add --replace', `run ${command} --replace`));
   const declined = (why: { code: string; reason: string; remedy: string }): Outcome<never> =>
     refused(refusal(why.code as Refusal['code'], why.reason, { remedy: advice(why.remedy) }));
-  const chosen = whyNotInstalled(request) ?? chooseServer(order);
+  const chosen = whyNotInstalled(request, node === undefined) ?? chooseServer(order);
   if (!chosen.ok) return declined(chosen.refusal);
   const { target, text, unused, moved = null } = chosen.value;
-  const obstacle = moved && (await whyNotMoved(parts.backups, targets, moved));
+  const obstacle = moved && (await whyNotMoved(parts.backups, targets, moved, machine.value));
   if (obstacle?.ok === false) return declined(obstacle.refusal);
-  const isRoot = context.machine.user.uid === 0;
-  const data = await dataDirectoryOf(directory, isRoot);
-  const [stateRoot, appRoot] = [stateRootOf(data, target), stateRootOf(data, app)];
+  const [stateRoot, appRoot] = [machine.value.rootOf(target), machine.value.rootOf(app)];
   const users = text === null && isRoot ? [uniqueUser(directory, target)] : [];
-  const port = await freePort(join(directory, 'bindings'), firstPortOf(request));
-  const usual = { ...chosen.value, kind, app, stateRoot, port, user: users[0] };
+  const port = await machine.value.freePort(firstPortOf(request));
+  const usual = { ...chosen.value, kind, app, node, stateRoot, port, user: users[0] };
   const files = addition(order, { ...usual, version, port: order.port ?? port }, appRoot);
   if (!files.ok) return declined(files.refusal);
   const { server, binding, variables, notes, recipe: edited, isNewDatabase } = files.value;
@@ -151,13 +152,14 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const appDirectories = bound.binding.state?.root === undefined && isNewDatabase ? [appRoot] : [];
   // A service's name must not expose existing data, such as /srv/www, to a session.
   for (const root of operator ? [] : [...directories, ...appDirectories]) {
-    if ((await readdir(root).catch(() => [])).length > 0)
+    if (await machine.value.hasFilesIn(root))
       return declined({ code: 'init-exists', reason: `${root} is there already, and not empty`, remedy });
   }
   const { admitted, down } = targets.find((one) => one.target === app) ?? {};
   const answer: ApiReply<'addServer'> = {
     schema: 'idunn.server-added/v1',
     server: target,
+    ...(node !== undefined && { machine: node }),
     variables,
     notes,
     recipe: !edited || edited.trim() === order.tree?.recipe.trim() ? null : { path: source.recipe, text: edited },
@@ -167,7 +169,9 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
     moved: moved && { from: moved.from, owners: moved.owners },
   };
   const undo: Undo = { text: before ?? serverBinding(usual).text, unlessFilesIn: isNew ? (unused ?? stateRoot) : null };
-  return ok({ target, text: text ?? server, before, users, directories, undo, bound, binding, appDirectories, answer });
+  const here =
+    node === undefined ? { users, directories, appDirectories } : { users: [], directories: [], appDirectories: [] };
+  return ok({ target, text: text ?? server, before, undo, bound, binding, answer, ...here });
 }
 
 /** Writes the server's binding. */
@@ -214,6 +218,8 @@ async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise
   if (!written.ok) return written;
   const body = { name: target, before: digestBytes(bound.document.text), digest: digestBytes(binding) };
   await recordGrant(deps.context, by, { kind: 'server.added', subject: app, body });
+  // The app may have got its first data directory. If its machine refuses that, so does the next deployment.
+  await prepareOnAgent(deps, app, `Run idunn up ${app}.`);
   return ok(await deps.context.fleet.read());
 }
 

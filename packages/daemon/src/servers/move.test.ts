@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -14,7 +14,9 @@ test('a server moves only to an empty directory, and after a backup of each stop
   async function why(...times: readonly string[]): Promise<string> {
     const list = async (target: string) =>
       ({ ok: true, value: { backups: target === 'shop' ? times.map((takenAt) => ({ takenAt })) : [] } }) as never;
-    return JSON.stringify(await whyNotMoved({ list }, targets, { to, owners: ['shop'] }));
+    return JSON.stringify(
+      await whyNotMoved({ list }, targets, { to, owners: ['shop'] }, { hasFilesIn: async (path) => existsSync(path) }),
+    );
   }
   assert.match(await why(), /idunn backup shop/);
   assert.match(await why('2030-01-01T00:00:00.000Z'), /idunn backup shop/);

@@ -1,9 +1,10 @@
 import { type EngineApi, isStoppedByRestore, type WatchPort } from '@idunn/authority';
-import { absent } from '@idunn/kernel';
+import { absent, messageOf, unknown } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer } from '../fleet/apps.ts';
 import { fleetContainers } from '../machines/containers.ts';
+import { serversOn } from '../machines/servers.ts';
 import { projectReader, troubleOf } from '../project-views.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import type { SleepParts } from '../sleep/api.ts';
@@ -23,7 +24,6 @@ export function composeSampler(
   isWatchActing: (target: string) => boolean,
 ): Sampler {
   const { machine, store, fleet, log } = context;
-  const { redisWrites } = drivers.hosts.local;
   const containers = fleetContainers(context, drivers.hosts, engine);
   const readProject = projectReader(store, containers);
   const sampler = new Sampler({
@@ -50,7 +50,9 @@ export function composeSampler(
       },
       async writesOf(digest) {
         const plan = await readServicePlan(store, digest);
-        return plan && redisWrites ? redisWrites(plan) : absent;
+        if (plan === null) return absent;
+        const probed = serversOn(drivers.hosts, plan.machine).redisWrites(plan);
+        return probed.catch((fault: unknown) => unknown(messageOf(fault)));
       },
     },
     bound: () => [...fleet.last.fleet.bindings.keys()],

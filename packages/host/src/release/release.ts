@@ -42,7 +42,8 @@ export function createReleases(
     signer: (target) => publicSigner(keyring, target),
     machineFacts: { ...machineFacts, ...host.release.machineFacts },
   } satisfies LocalReleaseOptions;
-  const local = withArchitecture(directories.releases, createLocalReleaseService(options));
+  const { provideTools, ...own } = createLocalReleaseService(options);
+  const local = withArchitecture(directories.releases, own);
   const plain = withBuildLogs(directories.logs, local);
   const service = linux === undefined ? plain : withImages(linux.containers, plain);
   const tools = linux && createTools(host, linux.steps, service, digests);
@@ -50,6 +51,7 @@ export function createReleases(
   return {
     release,
     tools,
+    provideTools,
     facts: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
     mover: () => loadReleaseMover(options),
     fetchImage: async (plan: AnyPlan, sealed: Digest): Promise<Outcome<unknown>> =>

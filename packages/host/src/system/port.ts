@@ -30,6 +30,8 @@ export interface AgentStart {
   readonly name: string;
   /** Node, the agent's folder, `run` and its options. */
   readonly argv: readonly [string, ...string[]];
+  /** On Linux: a unit of the system, which needs root and no user's session. */
+  readonly isSystem?: boolean;
 }
 
 /** A check of `idunn.doctor/v1`. */

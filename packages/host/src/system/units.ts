@@ -8,6 +8,7 @@ import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { type AgentCheck, type AgentStart, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 const ANSWER_MS = 20_000;
+const SYSTEM_UNITS = '/etc/systemd/system';
 /** States of a unit file in which systemd does not start it by itself. */
 const NOT_ENABLED = /^(?:|disabled|static|masked(?:-runtime)?|linked(?:-runtime)?)$/;
 
@@ -21,19 +22,25 @@ interface UnitState {
 
 const unitOf = (name: string): string => `idunn-${name}.service`;
 
+type Manager = 'user' | 'system';
+
+const managerOf = (name: string): Manager => (existsSync(join(SYSTEM_UNITS, unitOf(name))) ? 'system' : 'user');
+
 /** systemd reads `%` as a specifier. */
 const quoted = (word: string): string => JSON.stringify(word.replaceAll('%', '%%'));
 
-export const unitText = ({ name, argv }: AgentStart, path: string): string =>
+export const unitText = ({ name, argv, isSystem }: AgentStart, path: string): string =>
   [
-    `# Written by the agent's install. Make your own changes with: systemctl --user edit ${unitOf(name)}`,
+    `# Written by the agent's install. Change it with: systemctl ${isSystem ? '' : '--user '}edit ${unitOf(name)}`,
     '[Unit]',
     `Description=Idunn, the agent ${name}`,
+    ...(isSystem ? ['Wants=network-online.target', 'After=network-online.target remote-fs.target'] : []),
     'StartLimitIntervalSec=0',
     '',
     '[Service]',
     `ExecStart=${argv.map((word, at) => quoted(at === 0 ? word : word.replaceAll('$', '$$$$'))).join(' ')}`,
     `Environment=${quoted(`PATH=${path}`)}`,
+    ...(isSystem ? [`EnvironmentFile=-${join(argv[1] ?? '', 'agent.env').replaceAll('%', '%%')}`] : []),
     'Restart=always',
     'RestartSec=1',
     '# The exit status of an agent that was replaced or removed.',
@@ -45,34 +52,46 @@ export const unitText = ({ name, argv }: AgentStart, path: string): string =>
     'TasksMax=infinity',
     '',
     '[Install]',
-    'WantedBy=default.target',
+    `WantedBy=${isSystem ? 'multi-user' : 'default'}.target`,
     '',
   ].join('\n');
 
-/** The systemd user units: the agent's own, and those that it replaces. */
+/** The agent's own systemd unit, and the user units that it replaces. */
 export function userUnits(
   environment: SystemEnvironment,
 ): Pick<HostSystem, 'install' | 'uninstall' | 'checkReplaced' | 'checks'> {
   const user = ownUser();
-  const directory = join(environment['XDG_CONFIG_HOME'] || join(homedir(), '.config'), 'systemd/user');
+  const directories = {
+    system: SYSTEM_UNITS,
+    user: join(environment['XDG_CONFIG_HOME'] || join(homedir(), '.config'), 'systemd/user'),
+  };
   // After su or sudo -u the variable is missing, and systemctl would not find the user's manager.
   const env = { XDG_RUNTIME_DIR: `/run/user/${user.uid}`, ...environment, LC_ALL: 'C' };
   const lingers = (): boolean => existsSync(`/var/lib/systemd/linger/${user.name}`);
   const LINGER = `Run: loginctl enable-linger ${user.name}`;
 
-  async function systemctl(...words: string[]): Promise<Outcome<string>> {
+  async function systemctl(manager: Manager, ...words: string[]): Promise<Outcome<string>> {
     try {
-      return ok((await promisify(execFile)('systemctl', ['--user', ...words], { env, timeout: ANSWER_MS })).stdout);
+      return ok(
+        (await promisify(execFile)('systemctl', [`--${manager}`, ...words], { env, timeout: ANSWER_MS })).stdout,
+      );
     } catch (error) {
       const said = (error as { readonly stderr?: string }).stderr?.trim() || String(error);
-      const reason = `systemctl --user ${words[0]} failed: ${said}`;
-      const remedy = `Without systemd, use the agent’s run command. With it, start the user’s own. ${LINGER}`;
+      const reason = `systemctl --${manager} ${words[0]} failed: ${said}`;
+      const advice = manager === 'user' ? `start the user’s own. ${LINGER}` : 'run this as root.';
+      const remedy = `Without systemd, use the agent’s run command. With it, ${advice}`;
       return refused(refusal('agent-install-failed', reason, { remedy }));
     }
   }
 
-  async function stateOf(unit: string): Promise<Outcome<UnitState>> {
-    const shown = await systemctl('show', '--property=ActiveState,UnitFileState,LoadState,TriggeredBy', '--', unit);
+  async function stateOf(unit: string, manager: Manager = 'user'): Promise<Outcome<UnitState>> {
+    const shown = await systemctl(
+      manager,
+      'show',
+      '--property=ActiveState,UnitFileState,LoadState,TriggeredBy',
+      '--',
+      unit,
+    );
     if (!shown.ok) return shown;
     const value = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(shown.value)?.[1] ?? '';
     const active = !/^(?:inactive|failed)$/.test(value('ActiveState'));
@@ -97,25 +116,28 @@ export function userUnits(
 
   return {
     async install(start) {
-      const [unit, reached] = [unitOf(start.name), await systemctl('show', '--property=Version')];
+      const manager = start.isSystem ? 'system' : managerOf(start.name);
+      const [directory, isSystem] = [directories[manager], manager === 'system'];
+      const [unit, reached] = [unitOf(start.name), await systemctl(manager, 'show', '--property=Version')];
       if (!reached.ok) return reached;
       await mkdir(directory, { recursive: true });
-      await writeFile(join(directory, unit), unitText(start, environment['PATH'] ?? '/usr/bin:/bin'));
+      await writeFile(join(directory, unit), unitText({ ...start, isSystem }, environment['PATH'] ?? '/usr/bin:/bin'));
       for (const words of [['daemon-reload'], ['enable', unit], ['restart', unit]]) {
-        const done = await systemctl(...words);
+        const done = await systemctl(manager, ...words);
         if (!done.ok) return done;
       }
       const lingering = `systemd ends the agent and its programs when ${user.name} logs out. ${LINGER}`;
-      return ok([`Installed and started the user unit ${unit}.`, ...(lingers() ? [] : [lingering])]);
+      return ok([`Installed and started the ${manager} unit ${unit}.`, ...(isSystem || lingers() ? [] : [lingering])]);
     },
     async uninstall(name) {
-      const unit = unitOf(name);
+      const [unit, manager] = [unitOf(name), managerOf(name)];
+      const directory = directories[manager];
       if (!existsSync(join(directory, unit))) return ok([`There is no user unit ${unit}.`]);
-      const stopped = await systemctl('disable', '--now', unit);
+      const stopped = await systemctl(manager, 'disable', '--now', unit);
       if (!stopped.ok) return stopped;
       await rm(join(directory, unit));
-      await systemctl('daemon-reload');
-      return ok([`Stopped and removed the user unit ${unit}.`]);
+      await systemctl(manager, 'daemon-reload');
+      return ok([`Stopped and removed the ${manager} unit ${unit}.`]);
     },
     async checkReplaced(names) {
       const missing: string[] = [];
@@ -131,13 +153,13 @@ export function userUnits(
       return ok({ missing });
     },
     async checks(name): Promise<readonly AgentCheck[]> {
-      const state = name === null ? null : await stateOf(unitOf(name));
+      const state = name === null ? null : await stateOf(unitOf(name), managerOf(name));
       if (name === null || state?.ok !== true || !state.value.enabled) {
         const detail = 'no user unit starts the agent at boot';
         return [{ check: 'start', verdict: 'note', detail, remedy: 'Run the agent’s install command.' }];
       }
       const detail = `${unitOf(name)} is enabled`;
-      if (lingers()) return [{ check: 'start', verdict: 'good', detail }];
+      if (managerOf(name) === 'system' || lingers()) return [{ check: 'start', verdict: 'good', detail }];
       return [{ check: 'start', verdict: 'bad', detail: `${detail}, but ends at logout`, remedy: LINGER }];
     },
   };

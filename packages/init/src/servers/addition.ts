@@ -61,11 +61,11 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
   const binding = bindings.get(app);
   if (binding === undefined) return declined('target-unknown', `no binding has ${app}`, 'Run idunn init first.');
   if (
-    isElsewhere(binding) ||
+    at(binding, 'region') !== undefined ||
     at(binding, 'source', 'server') ||
     at(binding, 'workload', 'driver') === 'static-release'
   ) {
-    const reason = `a server goes only beside an app on the daemon’s own machine, and ${app} is none`;
+    const reason = `a server goes only beside an app outside a region, and ${app} is none`;
     return declined('feature-not-yet-supported', reason, 'Name the app with --to, or use a hosted server.');
   }
   const serverOf = (target: string) => parseServer(String(at(bindings.get(target), 'source', 'server')));

@@ -12,12 +12,13 @@ export const isUnusedServer =
     !targets.some(({ target, admitted, down }) => target === server && (admitted ?? down?.revision)) &&
     !existsSync(join(root, 'server/data'));
 
-export function whyNotInstalled({ kind, version }: NamedServer): Answer<never> | null {
+/** Another machine gets the package together with the server's grants. */
+export function whyNotInstalled({ kind, version }: NamedServer, isHere = true): Answer<never> | null {
   const { title, packaged } = SERVERS[kind];
   if (packaged === null) return null;
   const ways = [
     ...(version ? ['Leave the version out.'] : []),
-    ...(existsSync(packaged.path) ? [] : [packaged.remedy]),
+    ...(!isHere || existsSync(packaged.path) ? [] : [packaged.remedy]),
   ];
   const reason = `${title} comes from the machine’s package, in its version, as ${packaged.path}`;
   return ways.length === 0 ? null : declined('host-program-missing', reason, ways.join(' '));

@@ -14,7 +14,7 @@ import {
   withSection,
   withTable,
 } from '../write/sections.ts';
-import { comment, keyOf, listOf, paragraphs, quoted } from '../write/toml.ts';
+import { comment, keyOf, lines, listOf, paragraphs, quoted, setting } from '../write/toml.ts';
 
 export interface WantedServer extends NamedServer {
   /** The service that it is part of. */
@@ -25,6 +25,8 @@ export interface WantedServer extends NamedServer {
   readonly target?: string;
   /** The services that get its password. Defaults to the app. */
   readonly clients?: readonly string[];
+  /** The app's machine, if that has an agent. */
+  readonly node?: string | undefined;
   readonly stateRoot: string;
   /** A free port of the machine's loopback, for its route. */
   readonly port: number;
@@ -57,7 +59,12 @@ export function serverBinding(wanted: WantedServer): WrittenServer {
   const version = usual && (wanted.version ?? usual);
   const text = paragraphs([
     comment(`The ${title} server of ${app}. Idunn has its recipe: docs/guides/dependencies.md.`),
-    `schema = "idunn.binding/v1"\ntarget = ${quoted(target)}\npart_of = ${quoted(app)}`,
+    lines(
+      'schema = "idunn.binding/v1"',
+      setting('target', target),
+      setting('part_of', app),
+      setting('node', wanted.node),
+    ),
     `[source]\nserver = ${quoted(version === null ? kind : `${kind}:${version}`)}`,
     `[state]\nroot = ${quoted(wanted.stateRoot)}`,
     `[secret.${SERVER_PASSWORD}]\nstored = true\ngenerate = true`,

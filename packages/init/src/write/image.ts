@@ -44,6 +44,8 @@ export interface ImageService {
   readonly asked?: readonly AskedVariable[];
   /** The user at a private registry. Its token is the stored secret that `registrySecretOf` names. */
   readonly registryUser?: string | undefined;
+  /** Its machine, if that has an agent. */
+  readonly node?: string | undefined;
   /** The app that it is a part of. */
   readonly partOf?: string | undefined;
 }
@@ -71,7 +73,12 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
   const [user] = place.users ?? [];
   return paragraphs([
     comment(`What ${target} is granted on this machine. All fields: docs/reference/binding.md.`),
-    lines('schema = "idunn.binding/v1"', `target = ${quoted(target)}`, partOf && `part_of = ${quoted(partOf)}`),
+    lines(
+      'schema = "idunn.binding/v1"',
+      `target = ${quoted(target)}`,
+      setting('node', service.node),
+      partOf && `part_of = ${quoted(partOf)}`,
+    ),
     lines(
       `# idunn up ${target} looks the tag up again. To follow it without a command, add poll = "1h".`,
       '[source]',

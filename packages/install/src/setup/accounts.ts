@@ -9,7 +9,7 @@ export interface WantedAccount extends SetupAccount {
 }
 
 /** The names that every `useradd` accepts. */
-const NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
+export const ACCOUNT_NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
 
 export const accountsOf = ({ target, users, group, stateRoot }: BoundNeeds): WantedAccount[] =>
   users
@@ -19,7 +19,7 @@ export const accountsOf = ({ target, users, group, stateRoot }: BoundNeeds): Wan
       group: group ?? (index === 0 ? null : (users[0] ?? null)),
       state: stateRoot,
     }))
-    .filter(({ name }) => NAME.test(name));
+    .filter(({ name }) => ACCOUNT_NAME.test(name));
 
 /** Every account that a root daemon with these bindings needs, each once. */
 export function wantedAccounts(bindings: readonly BoundNeeds[]): WantedAccount[] {
@@ -42,6 +42,6 @@ export function withAccounts(record: SetupRecord, accounts: readonly SetupAccoun
 /** Names for a new target's user and its alternate, in the order of preference. The second pair fits any target. */
 export function namesFor(fleet: string, target: string): (readonly [string, string])[] {
   return [`idunn-${target}`, uniqueUser(fleet, target)]
-    .filter((name) => NAME.test(`${name}-2`) && !OWN_ACCOUNTS.includes(name))
+    .filter((name) => ACCOUNT_NAME.test(`${name}-2`) && !OWN_ACCOUNTS.includes(name))
     .map((name) => [name, `${name}-2`] as const);
 }

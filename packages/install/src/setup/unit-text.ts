@@ -76,9 +76,9 @@ const quoted = (word: string): string => `"${literal(word)}"`;
 /** systemd refuses a program path with one of these characters, and treats an environment file's path as a pattern. */
 export const fitsUnit = (path: string): boolean => !/[\p{Cc}"'\\*?[]/u.test(path);
 
-export const environmentText = (variables: Readonly<Record<string, string>>): string =>
+export const environmentText = (variables: Readonly<Record<string, string>>, program = 'daemon'): string =>
   [
-    '# The environment of the daemon under systemd. A change takes effect at its next start.',
+    `# The environment of the ${program} under systemd. A change takes effect at its next start.`,
     ...Object.entries(variables).map(([name, value]) => `${name}="${value.replaceAll(/["\\$`]/g, '\\$&')}"`),
     '',
   ].join('\n');

@@ -75,7 +75,9 @@ export const connectionErrors = entries({
   }),
   'agent-too-old': userFinal({
     reason: 'The agent does not know a call, or a field of the plan, that the daemon sent.',
-    remedy: 'Run idunn machine agent DIRECTORY, copy that folder to the machine, and start the agent from it.',
+    remedy:
+      'Repeat idunn machine add USER@SERVER. For an agent that you installed by hand, ' +
+      'run idunn machine agent DIRECTORY, copy that folder to the machine, and start the agent from it.',
   }),
   'agent-answer-invalid': systemFinal({
     reason: 'The agent’s answer has an unknown form, or is about something that the daemon did not ask.',

@@ -4,7 +4,9 @@ export const machinesErrors = entries({
   'machines-not-configured': userFinal({
     reason: 'The fleet does not say where the daemon listens for agents.',
     remedy:
-      'Add the two lines [machines] and listen = "10.8.0.1:7443", with a private address of this machine that the other one can reach. Then run the command again; the daemon needs no restart.',
+      'Run idunn machine add USER@SERVER, which sets that up. ' +
+      'Or add the two lines [machines] and listen = "10.8.0.1:7443", with a private address of this machine ' +
+      'that the other one can reach. Then run the command again; the daemon needs no restart.',
   }),
   'machine-name-invalid': userFinal({
     reason: 'This cannot be the name of another machine.',

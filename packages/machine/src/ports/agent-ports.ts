@@ -21,6 +21,8 @@ import type { Outcome } from '@idunn/kernel';
 import type { AnyPlan, ContractPort, HostPort, ReleasePort } from '@idunn/release';
 import type { AgentProjects } from './project-calls.ts';
 import type { SecretsPort } from './secret-calls.ts';
+import type { AgentSetup } from './setup-calls.ts';
+import type { AgentServers, AgentTools } from './tool-calls.ts';
 import type { TransferPort } from './transfer-calls.ts';
 import type { UpkeepPort } from './upkeep-port.ts';
 
@@ -57,6 +59,9 @@ export interface AgentPorts {
   readonly upkeep: UpkeepPort;
   readonly exec?: ExecPort;
   readonly transfers?: TransferPort;
+  readonly tools?: AgentTools;
+  readonly servers?: AgentServers;
+  readonly setup?: AgentSetup;
   readonly projects?: AgentProjects;
   readonly containers?: NonNullable<Host['containers']>;
 }

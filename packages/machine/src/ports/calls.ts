@@ -12,9 +12,11 @@ import { type CarriedRelease, host, release } from './release-calls.ts';
 import { type CarriedRoute, route, routeSettings } from './route-calls.ts';
 import type { CallRow, CallRows } from './row.ts';
 import { secrets } from './secret-calls.ts';
+import { setup } from './setup-calls.ts';
 import { site } from './site-calls.ts';
 import { backups, type CarriedBackups, migration, restore } from './state-calls.ts';
 import { type StreamCalls, streamRows } from './streams.ts';
+import { servers, tools } from './tool-calls.ts';
 import { type CarriedTraffic, trafficRows } from './traffic-calls.ts';
 import { type CarriedTransfers, transferRows } from './transfer-calls.ts';
 import { upkeep } from './upkeep-calls.ts';
@@ -72,6 +74,9 @@ const TABLE: { readonly [Port in keyof CarriedPorts]: CallRows<CarriedPorts[Port
   transfers: transferRows,
   projects,
   containers,
+  tools,
+  servers,
+  setup,
   agent,
 };
 
@@ -117,6 +122,9 @@ export const OPTIONAL_PORTS = [
   'keys',
   'projects',
   'containers',
+  'tools',
+  'servers',
+  'setup',
 ] as const;
 
 /** The schemas and calls that every deployment needs, and that are missing from an agent's `reads`. */

@@ -235,6 +235,7 @@ export const backups: CallRows<CarriedBackups> = {
       target: asked.target,
       state: asked.state,
       backups: [asked.to ?? asked.backupRoot],
+      ...(asked.snapshotFrom && { secrets: asked.launch.secrets }),
       // Compose reads a project for the files with which its backup runs without Idunn.
       ...(asked.state.project && { optionalSecrets: asked.launch.secrets }),
     }),

@@ -1,6 +1,6 @@
 import { parseServer, SERVER_PASSWORD, SERVERS, TOOL_NAMES } from '@idunn/kernel';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
-import { placesOfBinding, placesOfNode } from '../combinations/places.ts';
+import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
 import type { Sections } from '../configuration/sections.ts';
@@ -14,10 +14,9 @@ const ROLLOUT = { strategy: 'stop-then-start', reason: 'a server has its files t
 
 /** A server needs a place for its data, an address on loopback and a password. */
 export function checkServer(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
-  const { source, state, route, secret, workload = { driver: 'process' }, replicas = 1, node } = binding;
+  const { source, state, route, secret, workload = { driver: 'process' }, replicas = 1 } = binding;
   if (source?.server === undefined) return [];
-  const places = [...placesOfBinding({ ...binding, workload, replicas }), ...placesOfNode(node)];
-  const cell = refusedCell('server', places);
+  const cell = refusedCell('server', placesOfBinding({ ...binding, workload, replicas }));
   const { kind } = parseServer(source.server) ?? {};
   const hasSnapshots = kind !== undefined && SERVERS[kind].store === null;
   const copiesFiles = state?.backup_on_deploy || (state?.backup_schedule && !hasSnapshots);

@@ -1,4 +1,3 @@
-import { OWN_NODE } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** The columns of the table. The daemon's own machine, with the built-in drivers, refuses nothing and has no column. */
@@ -54,10 +53,6 @@ interface Choices {
   readonly workload: { readonly driver: string };
   readonly route?: { readonly driver: string } | undefined;
 }
-
-/** The places of a binding's `node`, before its platform is known. */
-export const placesOfNode = (node: string = OWN_NODE): readonly TargetPlace[] =>
-  node === OWN_NODE ? [] : placesOfAgent();
 
 /** The places that a binding chooses. Those of its machine are not among them: see `placesOfAgent`. */
 export const placesOfBinding = ({ region, replicas, workload, route }: Choices): readonly TargetPlace[] =>

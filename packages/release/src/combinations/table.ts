@@ -5,7 +5,6 @@ const OWN_MACHINE = 'Run the service on the daemon’s own machine.';
 const ROUTER = 'Use driver = "router" in [route] of the binding.';
 const OWN_PAGES = 'Take service.error_pages out of the recipe, or use the built-in router.';
 const NO_REGION = 'Take [region] out of the binding, so that the service stays on one machine.';
-const OWN_LANGUAGE = 'Take tools out of the binding, and name the machine’s own programs there.';
 const OWN_SERVER = 'Keep the binding that idunn add wrote, or use a hosted server.';
 const NO_PREVIEWS = 'Take [previews] out of the binding, or run the service on the daemon’s own machine.';
 const LINUX = 'Run the service on a machine with Linux.';
@@ -63,8 +62,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     'open-files': IN_COMPOSE_FILE,
   },
   agent: {
-    server: OWN_SERVER,
-    tools: OWN_LANGUAGE,
     // What belongs to the daemon's own machine
     'loopback-provider': 'Bind the provider to an address that the daemon can reach.',
     adopt: OWN_MACHINE,

@@ -50,6 +50,7 @@ export const AGENT_POWERS = [
   'restore',
   'migrations',
   'secrets',
+  'tools',
 ] as const;
 export type AgentPower = (typeof AGENT_POWERS)[number];
 

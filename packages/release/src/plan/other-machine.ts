@@ -1,7 +1,6 @@
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference } from '../binding/secrets.ts';
-import { isStaticBinding } from '../binding/static.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import type { Feature } from '../combinations/features.ts';
 import { placesOfAgent, type TargetPlace } from '../combinations/places.ts';
@@ -43,6 +42,7 @@ export const IN_BINDING: readonly Use[] = [
   ['container-root', { at: ['workload', 'container_root'], feature: 'images with their own users' }],
   ['links', { at: ['link'], feature: 'links' }],
   ['tools', { at: ['tools', 0], feature: 'languages that Idunn installs' }],
+  ['server', { at: ['source', 'server'], feature: 'servers that Idunn runs' }],
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
@@ -93,7 +93,7 @@ function refusedUses(
 /** The features that a binding needs from its machine, as far as they show without the recipe. */
 export const featuresOfBinding = ({ binding, document }: BindingDocument): readonly Feature[] => [
   ...(binding.route === undefined ? [] : (['route'] as const)),
-  ...IN_BINDING.flatMap(([row, use]) => (unsupportedFaults(document, [use]).length > 0 ? [row] : [])),
+  ...[...IN_BINDING, ...IN_ROUTE].flatMap(([row, use]) => (unsupportedFaults(document, [use]).length > 0 ? [row] : [])),
 ];
 
 /** What a binding asks for and its agent cannot do. None of it needs the source (F1). */
@@ -107,12 +107,6 @@ export function checkBindingForAgent(
     ...refusedUses(document, noRoute === null ? [...IN_BINDING, ...IN_ROUTE] : IN_BINDING, node, places),
     ...cellFaults(noRoute, document, ['route'], 'route-on-machine', `a service on ${node} can have no [route]`),
   ];
-  // The defaults are in the daemon's own directory of releases.
-  const { release_root: root, current_link: link } = binding.workload;
-  if (faults.length === 0 && isStaticBinding(binding) && (root === undefined || link === undefined)) {
-    const message = `a static release on ${node} needs workload.release_root and workload.current_link, as paths there`;
-    faults.push(faultAt(document, ['workload'], 'invalid-value', message));
-  }
   const tokens = [source, ...source.submodule].map(({ deploy_key: key, token }) => key ?? token);
   for (const reference of [...tokens, source.image === undefined ? undefined : binding.registry?.token]) {
     const name = reference?.secret;

@@ -3,15 +3,19 @@ import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
 import type { Path } from '../configuration/path.ts';
 import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
+import { OWN_NODE } from '../model/graph.ts';
 import type { SiteContract } from '../model/plan.ts';
 import { rootFolders } from '../roots/folders.ts';
 
 type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
 
-export const defaultPlaces = ({ directories }: Fleet, { target }: Binding): SitePlaces => ({
-  releaseRoot: posix.join(directories.releases, 'sites', target, 'releases'),
-  currentLink: posix.join(directories.releases, 'sites', target, 'current'),
-});
+/** An agent lets no binding name a path among its releases. */
+const SITES_OF_AGENT = '/var/lib/idunn-sites';
+
+export function defaultPlaces({ directories }: Fleet, { target, node }: Binding): SitePlaces {
+  const sites = node === OWN_NODE ? posix.join(directories.releases, 'sites') : SITES_OF_AGENT;
+  return { releaseRoot: posix.join(sites, target, 'releases'), currentLink: posix.join(sites, target, 'current') };
+}
 
 export function sitePlaces(fleet: Fleet, binding: Binding): SitePlaces {
   const { releaseRoot, currentLink } = defaultPlaces(fleet, binding);

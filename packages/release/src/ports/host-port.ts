@@ -4,6 +4,7 @@ import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
 import type { CommitReader } from './project-port.ts';
+import type { ToolProvider } from './tool-port.ts';
 
 /** Inspects the machine for planning. It changes nothing. */
 export interface HostPort {
@@ -11,7 +12,7 @@ export interface HostPort {
 }
 
 /** What planning needs from a machine with an agent. Each call throws while that machine is silent. */
-export interface OtherMachine {
+export interface OtherMachine extends Partial<ToolProvider> {
   readonly host: HostPort;
   /** As the agent last reported. */
   canGate(): boolean;

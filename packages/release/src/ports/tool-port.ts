@@ -15,6 +15,16 @@ export interface ToolOrder {
   readonly onInstall?: (() => void) | undefined;
 }
 
+export interface ProvidedTools {
+  readonly tools: readonly PinnedTool[];
+  /** Whether their machine has a C compiler. */
+  readonly hasCompiler: boolean;
+}
+
+export interface ToolProvider {
+  readonly provideTools: (order: ToolOrder, signal: AbortSignal) => Promise<Outcome<ProvidedTools>>;
+}
+
 /** The languages and package tools of this machine, which all targets share. */
 export interface ToolPort {
   /** Pins each tool, and installs it unless it is there. */

@@ -24,7 +24,7 @@ import type { OpenRegistry } from '../ports/registry-port.ts';
 import type { ReleaseService } from '../ports/release-port.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
-import type { ToolPort } from '../ports/tool-port.ts';
+import type { ToolPort, ToolProvider } from '../ports/tool-port.ts';
 import { createPrebuiltFiles } from '../prebuilt/files.ts';
 import { createToolStore, type ToolStoreOptions } from '../tools/store.ts';
 import { judgePackage } from '../trust/judge.ts';
@@ -128,7 +128,7 @@ export async function loadReleaseMover(options: LocalReleaseOptions): Promise<Re
 }
 
 /** Creates the release service on this machine's own disk. */
-export function createLocalReleaseService(options: LocalReleaseOptions): ReleaseService {
+export function createLocalReleaseService(options: LocalReleaseOptions): ReleaseService & ToolProvider {
   const { directories, machine, ids, clock, uid, ca } = options;
   const stages = stagesDirectory(directories.cache);
   const { digests = createDigestMemo(clock) } = options;

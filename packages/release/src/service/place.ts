@@ -1,4 +1,4 @@
-import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../configuration/document.ts';
@@ -11,10 +11,11 @@ import { checkBindingForCluster } from '../plan/cluster.ts';
 import { checkBindingForAgent, featuresOfBinding } from '../plan/other-machine.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { Planned } from '../ports/release-port.ts';
+import type { ToolProvider } from '../ports/tool-port.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** The machine that a binding is planned for. */
-interface Place {
+export interface PlannedMachine extends ToolProvider {
   readonly machine: string;
   readonly fleet: Fleet;
   readonly host: HostPort;
@@ -23,20 +24,47 @@ interface Place {
   readonly other: OtherMachine | null;
 }
 
-export function placeOfBinding(ports: ReleaseServicePorts, fleet: Fleet, bound: BindingDocument): Outcome<Place> {
+export const ownTools = ({ tools }: Pick<ReleaseServicePorts, 'tools'>): ToolProvider => ({
+  async provideTools(order, signal) {
+    const provided = await tools.provide(order, signal);
+    return provided.ok ? ok({ tools: provided.value, hasCompiler: tools.hasCompiler() }) : provided;
+  },
+});
+
+export function placeOfBinding(
+  ports: ReleaseServicePorts,
+  fleet: Fleet,
+  bound: BindingDocument,
+): Outcome<PlannedMachine> {
   const { machine, host, releases } = ports;
   const { node } = bound.binding;
   const found = ports.otherMachine?.(node) ?? null;
   const faults = checkPlace(bound, machine, found !== null);
   if (faults.length > 0) return refusedFaults(faults);
   if (found === null)
-    return ok({ machine: node, fleet, host, installed: (release) => releases.verify(release), other: null });
+    return ok({
+      machine: node,
+      fleet,
+      host,
+      installed: (release) => releases.verify(release),
+      other: null,
+      ...ownTools(ports),
+    });
   if (!found.ok) return found;
   const other = found.value;
   const tooOld = other.whyTooOld?.(featuresOfBinding(bound));
   if (tooOld) return refused(tooOld);
   const installed = (release: Digest) => other.installed(release);
-  return ok({ machine: node, fleet: { ...fleet, isElsewhere: true }, host: other.host, installed, other });
+  const { provideTools = async () => refused(refusal('agent-too-old', `The agent of ${node} installs no tools.`)) } =
+    other;
+  return ok({
+    machine: node,
+    fleet: { ...fleet, isElsewhere: true },
+    host: other.host,
+    installed,
+    other,
+    provideTools,
+  });
 }
 
 function checkPlace(bound: BindingDocument, machine: string, hasAgent: boolean): readonly ConfigFault[] {

@@ -43,7 +43,7 @@ export async function checkRetained(
     const helps = installed.refusal.code === 'release-missing' || hasSharedDamage(installed.refusal);
     return helps ? refused({ ...installed.refusal, remedy: `Build its commit again: ${rebuild}` }) : installed;
   }
-  const provided = await withRetainedTools(ports, plan, bound, signal, listener);
+  const provided = await withRetainedTools(place.value, plan, bound, signal, listener);
   if (!provided.ok) return provided;
   const host = await place.value.host.look(hostQuestions(place.value.fleet, provided.value));
   if (host.ungranted !== undefined) return refused(host.ungranted);

@@ -18,6 +18,7 @@ import { explicitWaits } from '../plan/waits.ts';
 import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
+import type { ToolProvider } from '../ports/tool-port.ts';
 import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
 import { createProjectReader, notTried } from '../project/reader.ts';
 import { recipeFor } from '../project/recipe.ts';
@@ -31,7 +32,7 @@ import { versionWarnings } from '../tools/mismatches.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
 import { chooseProviders, declare, resolveWithoutGit } from './declare.ts';
-import { accepted, placeOfBinding } from './place.ts';
+import { accepted, ownTools, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
@@ -52,7 +53,7 @@ export function onlyService(planned: Outcome<Planned<AnyPlan>>): Outcome<Planned
  * Implements the release service on top of its ports. Work for one target runs in order, and different targets run
  * concurrently.
  */
-export function createReleaseService(ports: ReleaseServicePorts): ReleaseService {
+export function createReleaseService(ports: ReleaseServicePorts): ReleaseService & ToolProvider {
   const lanes = createLanes();
   const collector = createCollector(ports);
   const lists = createStageLists(ports);
@@ -124,7 +125,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts, project: read?.value };
     const tried = trial && forTrial(bound, recipe.value, trial);
     const all = { ...inputs, ...tried, providers: providers.value, package: resolved.value.package };
-    const compiled = await compileWithTools(ports, all, order, signal);
+    const compiled = await compileWithTools(ports, place.value, all, order, signal);
     if (!compiled.ok) return compiled;
     const unbuilt = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
     if (unbuilt.length > 0) return refusedFaults(unbuilt);
@@ -307,6 +308,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
     surveyProject: (order, signal) =>
       lanes(order.target, () => orDiskRefusal(`Reading ${order.target}`, () => projects.survey(order, signal))),
+
+    provideTools: (...request) => orDiskRefusal('Installing tools', () => ownTools(ports).provideTools(...request)),
 
     commitReader: queuedReader(commits, lanes),
 

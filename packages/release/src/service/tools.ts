@@ -7,6 +7,7 @@ import { hostQuestions } from '../plan/host-facts.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { whyOtherMajor } from '../servers/plan.ts';
 import { networkOf, toolsAsked, withToolPrograms, withTools } from '../tools/grants.ts';
+import type { PlannedMachine } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** The inputs as if the tools were installed. Their plan shows every fault, and must not be deployed. */
@@ -31,6 +32,7 @@ export function assumingTools(inputs: PlanInputs): PlanInputs {
  */
 export async function compileWithTools(
   ports: ReleaseServicePorts,
+  machine: PlannedMachine,
   inputs: PlanInputs,
   { target, choices, progress = () => {}, onInstall }: PlanOrder,
   signal: AbortSignal,
@@ -41,14 +43,16 @@ export async function compileWithTools(
   const last = (await ports.served(target))?.plan;
   const known = [...(last?.tools ?? []), ...(await toolsOfProduction(ports, inputs))];
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
-  const tools = await ports.tools.provide({ target, asked, known, pins, network, progress, onInstall }, signal);
-  if (!tools.ok) return tools;
-  const incompatible = whyOtherMajor(inputs.binding.binding, last ?? {}, tools.value);
+  const provided = await machine.provideTools({ target, asked, known, pins, network, progress, onInstall }, signal);
+  if (!provided.ok) return provided;
+  const { tools, hasCompiler } = provided.value;
+  const incompatible = whyOtherMajor(inputs.binding.binding, last ?? {}, tools);
   if (incompatible !== null) return refused(incompatible);
-  const binding = withToolPrograms(inputs.binding, tools.value);
-  const { interpreters, programs } = await ports.host.look(hostQuestions(inputs.fleet, binding));
+  const binding = withToolPrograms(inputs.binding, tools);
+  const { interpreters, programs, ungranted } = await machine.host.look(hostQuestions(inputs.fleet, binding));
+  if (ungranted !== undefined) return refused(ungranted);
   const compiled = compileAnyPlan({ ...inputs, binding, hostFacts: { ...inputs.hostFacts, interpreters, programs } });
-  return compiled.ok ? ok(withTools(compiled.value, tools.value, ports.tools.hasCompiler())) : compiled;
+  return compiled.ok ? ok(withTools(compiled.value, tools, hasCompiler)) : compiled;
 }
 
 /** A preview and its servers start on production's pins, so they test its versions and wait for no registry. */
@@ -65,7 +69,7 @@ export async function toolsOfProduction(
 
 /** The binding with the tools that a retained plan had. One that is gone is installed again, by the same digests. */
 export async function withRetainedTools(
-  ports: ReleaseServicePorts,
+  machine: PlannedMachine,
   { target, tools = [] }: AnyPlan,
   bound: BindingDocument,
   signal: AbortSignal,
@@ -83,6 +87,6 @@ export async function withRetainedTools(
     progress,
     onInstall,
   } as const;
-  const provided = await ports.tools.provide(order, signal);
-  return provided.ok ? ok(withToolPrograms(bound, provided.value)) : provided;
+  const provided = await machine.provideTools(order, signal);
+  return provided.ok ? ok(withToolPrograms(bound, provided.value.tools)) : provided;
 }

@@ -56,5 +56,5 @@ test('the binding’s own interpreter is compared with the files and with the re
     /names \/usr\/bin\/node, which runs node 20\.19\.1.*node = "24"/,
   );
   const onAgent = warningsOf({}, { tools: 'node = "22"', bound: 'node = "web1"' });
-  assert.match(onAgent, /^The recipe asks for node 22, .* Name another program there\.$/);
+  assert.match(onAgent, /^The recipe asks for node 22, .* Name another program there\. Or let Idunn install it/);
 });

@@ -3,7 +3,6 @@ import { posix } from 'node:path';
 import { TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { type AskedVersion, satisfies, singleVersion, versionsAsked } from '@idunn/kernel/versions';
 import type { Binding } from '../binding/schema.ts';
-import { OWN_NODE } from '../model/graph.ts';
 import type { PinnedTool } from '../model/plan.ts';
 import { hostProgramsOf } from '../plan/host-facts.ts';
 import { programsAsked, type Recipe } from '../recipe/schema.ts';
@@ -39,7 +38,7 @@ function ofInstalled(facts: VersionFacts, { name, asked, version }: VersionFacts
 }
 
 function ofMachine(facts: VersionFacts, name: ToolName): string | null {
-  const { recipe, binding, versions } = facts;
+  const { recipe, versions } = facts;
   const path = programOf(facts, name);
   const version = path && versions[path];
   if (!version) return null;
@@ -53,10 +52,9 @@ function ofMachine(facts: VersionFacts, name: ToolName): string | null {
     ...(range === unmet.range ? [] : [writeVersion(name, unmet)]),
     `add "${name}" to tools in the binding`,
   ];
-  const canInstall = binding.node === OWN_NODE;
   return (
     `${unmet.file} asks for ${name} ${unmet.range}, but the binding names ${path}, which runs ${name} ${version}. ` +
-    `Name another program there.${canInstall ? ` Or let Idunn install it: ${steps.join(', and ')}.` : ''}`
+    `Name another program there. Or let Idunn install it: ${steps.join(', and ')}.`
   );
 }
 

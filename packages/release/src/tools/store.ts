@@ -22,6 +22,10 @@ const UNUSED_MS = 2 * 3_600_000;
 /** Each target's pins, and each release's tools. Both only name directories beside them. */
 const [PINS, USES, WORK] = ['.pins', '.uses', '.work'];
 
+/** A service may bring its pins from a machine with another kind of processor. */
+const runsHere = ({ packages }: PinnedTool): boolean =>
+  !packages.some(({ file }) => (process.arch === 'arm64' ? /linux-x?64\b/ : /linux-aarch64\b/).test(file));
+
 /** Beside the releases, where the users of services and steps can reach them. */
 export const toolsDirectory = (releases: string): string =>
   followLink(rootLink(releases, 'tools')) ?? join(releases, 'tools');
@@ -66,7 +70,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
   async function pinOf(order: ToolOrder, name: ToolName, asked: string): Promise<PinnedTool | undefined> {
     if (order.pins === 'newest') return undefined;
     const own = order.pins === 'exact' ? null : ((await read(pinFile(order.target, name))) as PinnedTool | null);
-    const pin = [own, ...order.known].find((one) => one?.name === name && one.asked === asked);
+    const pin = [own, ...order.known.filter(runsHere)].find((one) => one?.name === name && one.asked === asked);
     return pin ? placed(pin) : undefined;
   }
 

@@ -15,10 +15,13 @@ const oid = (hex: string): Buffer => der(0x06, Buffer.from(hex, 'hex'));
  * A self-signed certificate for no host (RFC 5280, 4.1). It completes handshakes until a name's first certificate is
  * issued, so that a deployment can observe its route without waiting for an authority.
  */
-export function placeholderCredentials(): { readonly cert: string; readonly key: string } {
+export function placeholderCredentials(name = 'Idunn has no certificate yet'): {
+  readonly cert: string;
+  readonly key: string;
+} {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));
-  const commonName = sequence(der(0x31, sequence(oid('550403'), der(0x0c, 'Idunn has no certificate yet'))));
+  const commonName = sequence(der(0x31, sequence(oid('550403'), der(0x0c, name))));
   const signed = sequence(
     der(0x02, Buffer.from([1]), randomBytes(15)),
     ecdsaWithSha256,

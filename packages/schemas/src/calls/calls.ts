@@ -221,6 +221,18 @@ const secrets = {
 const machines = {
   listMachines: get('/v1/machines', 'Machines with an agent, never a join code', 'machineList'),
   addMachine: post('/v1/machines', 'Make a join code that works once', 'addMachineRequest', 'machineInvitation'),
+  connectMachine: post(
+    '/v1/machines/connect',
+    'Listen for agents, and invite one by its key',
+    'connectMachineRequest',
+    'machineConnection',
+  ),
+  prepareMachines: post(
+    '/v1/machines/prepare',
+    'Find what services lack on a machine, or create their data directories',
+    'prepareMachinesRequest',
+    'machinePreparation',
+  ),
   removeMachine: post('/v1/machines/:name/remove', 'End an agent’s rights', 'removeMachineRequest', 'machineRemoval'),
 };
 

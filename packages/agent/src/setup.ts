@@ -1,0 +1,55 @@
+// Tells the daemon what some services lack here, so that the machine's owner is asked only once.
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ok, ownUser } from '@idunn/kernel';
+import type { AgentSetup } from '@idunn/machine';
+import { accountOf, type Feature, orDiskRefusal, type ServiceNeeds } from '@idunn/release';
+import { Grants, needsEntry } from './grants.ts';
+import type { AgentHome } from './home.ts';
+import { powersOfFeature } from './powers.ts';
+
+type Home = Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'>;
+
+/** The daemon learns nothing about the machine's users on behalf of a service that is not granted. */
+async function missingUsers(grants: Grants, { target, users }: ServiceNeeds): Promise<ServiceNeeds['users']> {
+  if (!grants.hasTarget(target)) return users;
+  const found = await Promise.all(users.map(({ name }) => accountOf(name)));
+  return users.filter((_, at) => found[at]?.kind === 'absent');
+}
+
+export const setupPort = (home: Home, machine: string): AgentSetup => ({
+  describe: async () => ({
+    isRoot: ownUser().uid === 0,
+    dataDirectory: join(home.directory, 'data'),
+    command: home.command ?? 'node idunn-agent',
+  }),
+
+  async missing(services) {
+    const granted = new Grants(home);
+    const each = services.map((needs) => {
+      const powers = needs.features.flatMap((feature) => powersOfFeature(feature as Feature));
+      return {
+        target: needs.target,
+        ...granted.missing({ ...needs, powers, grants: needs.grants.filter(needsEntry) }),
+      };
+    });
+    const all = (key: 'targets' | 'powers' | 'programs' | 'paths'): string[] => [
+      ...new Set(each.flatMap((one): readonly string[] => one[key])),
+    ];
+    return {
+      targets: all('targets'),
+      powers: all('powers'),
+      programs: all('programs'),
+      places: all('paths'),
+      grants: each.flatMap(({ target, grants }) => grants.map((grant) => ({ target, grant }))),
+      users: (await Promise.all(services.map((needs) => missingUsers(granted, needs)))).flat(),
+    };
+  },
+
+  createRoot: (_target, root, inside) =>
+    orDiskRefusal(`Creating ${root} on ${machine}`, async () => {
+      await mkdir(dirname(root), { recursive: true, mode: 0o711 });
+      for (const directory of [root, ...inside]) await mkdir(directory, { recursive: true, mode: 0o700 });
+      return ok('created' as const);
+    }),
+});

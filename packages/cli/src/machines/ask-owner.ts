@@ -1,0 +1,65 @@
+// The one question to a machine's owner. The grant goes by this user's ssh, so no daemon can give it to itself.
+import { type Answer, answered, declined, type MissingGrants, type UnpreparedMachine } from '@idunn/client';
+import { useradd } from '@idunn/init';
+import { packagesFor } from '@idunn/install/agent';
+import { shellLine } from '@idunn/install/shell';
+import type { Environment } from '../edge/environment.ts';
+import { dialogueOf, stopped } from '../project/questions.ts';
+import { hostOf } from '../remote/host.ts';
+import { table } from '../render/table.ts';
+import { destinationAt, runForJson } from '../server/further.ts';
+
+/** The refusals with which ssh ends before it has run anything. */
+const NO_LOGIN = /^(?:ssh-missing|host-(?:unreachable|login-refused|key-untrusted|sudo-refused))$/;
+
+const allowWords = ({ targets, powers, programs, places, grants, users }: MissingGrants): string[] => [
+  ...(targets.length === 0 ? [] : [`targets=${targets.join(',')}`]),
+  ...(powers.length === 0 ? [] : [`powers=${powers.join(',')}`]),
+  ...programs.map((program) => `programs=${program}`),
+  ...places.map((place) => `places=${place}`),
+  ...grants.map(({ target, grant }) => `grants.${target}=${grant}`),
+  ...users.map(({ name, group }) => `users=${name}:${group}`),
+];
+
+function rowsOf(missing: MissingGrants): string[][] {
+  const rows = {
+    'run the services': missing.targets,
+    'use the powers': missing.powers,
+    'start the programs': missing.programs,
+    'use the paths': missing.places,
+    'give containers': missing.grants.map(({ target, grant }) => `${grant} (${target})`),
+    'add the users': missing.users.map(({ name, group }) => (name === group ? name : `${name} (group ${group})`)),
+    'install, if missing': packagesFor(missing),
+  };
+  return Object.entries(rows).flatMap(([what, some]) => (some.length === 0 ? [] : [[what, some.join(', ')]]));
+}
+
+/** The commands for an agent that was installed by hand. */
+function byHand({ command, missing }: UnpreparedMachine): string {
+  const words = allowWords({ ...missing, users: [] });
+  const users = missing.users.map(({ name, group }) => shellLine(useradd(name, group)));
+  return [...users, ...(words.length === 0 ? [] : [`${command} --allow ${shellLine(words)}`])].join('; ');
+}
+
+export async function askAndGrant(
+  environment: Environment,
+  machine: UnpreparedMachine,
+  options: { readonly yes?: true; readonly json?: boolean },
+): Promise<Answer<null>> {
+  const { name, ssh, publicKey, missing } = machine;
+  const [host, rows, dialogue] = [hostOf(ssh ?? ''), rowsOf(missing), dialogueOf(environment, options)];
+  const reason = `Idunn needs your permission on ${name} to ${rows.map((row) => row.join(' ')).join('; ')}.`;
+  if (host === null)
+    return declined('agent-not-granted', reason, `Run this on ${name}, and repeat: ${byHand(machine)}`);
+  if (dialogue === null) return declined('agent-not-granted', reason, 'Run this on a terminal, or add --yes.');
+  dialogue.say(`On ${name} (${host.url}), Idunn needs to:`, ...table(rows).map((line) => `  ${line.trimEnd()}`));
+  const agreed = await dialogue.confirm('Allow that?', true);
+  if (!agreed.ok) return agreed;
+  if (!agreed.value) return stopped();
+  const words = ['machine', 'allow', ...allowWords(missing)];
+  const done = await runForJson(environment, destinationAt(environment, host), [...words, `--agent-key=${publicKey}`]);
+  if (done.ok) return answered(null);
+  if (!NO_LOGIN.test(done.refusal.code)) return done;
+  const remedy = `Run this where ssh reaches ${name}. Or first run as root there: ${shellLine(['idunn', ...words])}`;
+  return { ok: false, refusal: { ...done.refusal, remedy } };
+}

@@ -1,0 +1,56 @@
+// Gets services all that they need on a machine with an agent. The daemon only says what is missing.
+import { type Answer, answered, declined, type MachinePreparation, type PrepareMachinesRequest } from '@idunn/client';
+import type { Context } from '../context.ts';
+
+interface GrantOptions {
+  readonly yes?: boolean | undefined;
+}
+
+async function grantMissing(
+  { environment, client, json }: Context,
+  request: PrepareMachinesRequest,
+  { machines }: MachinePreparation,
+  { yes = false }: GrantOptions,
+): Promise<Answer<null>> {
+  if (machines.length === 0) return answered(null);
+  const { askAndGrant } = await import('./ask-owner.ts');
+  const options = { json, ...(yes && { yes }) };
+  for (const machine of machines) {
+    const granted = await (environment.caller?.grant?.(machine) ?? askAndGrant(environment, machine, options));
+    if (!granted.ok) return granted;
+  }
+  // With the grants, this call creates the data directories.
+  const after = await client.prepareMachines(request);
+  if (!after.ok) return after;
+  const [left] = after.value.machines;
+  if (left === undefined) return answered(null);
+  const reason = `${left.name} still refuses ${left.missing.places.join(', ') || 'a part of that'}.`;
+  return declined('agent-not-granted', reason, 'In the binding, name only paths outside the agent’s own directories.');
+}
+
+/** Asks once, and grants by ssh. The bindings may still name another machine. The daemon's own needs nothing. */
+export async function grantOnMachine(
+  context: Context,
+  machine: string,
+  services: readonly string[],
+  options: GrantOptions,
+): Promise<Answer<null>> {
+  const request = { machine, services: [...services] };
+  const found = await context.client.prepareMachines(request);
+  return found.ok ? grantMissing(context, request, found.value, options) : found;
+}
+
+/** Does the same before a deployment, for these services and their parts, on the machines that were added by ssh. */
+export async function grantForDeployment(
+  context: Context,
+  services: readonly string[],
+  options: GrantOptions,
+  machine?: string,
+): Promise<Answer<null>> {
+  const request = { services: [...services], ...(machine !== undefined && { machine }) };
+  const found = await context.client.prepareMachines(request);
+  // An older daemon, a tenant or a restricted key cannot ask. Planning then refuses what is not granted.
+  if (!found.ok) return answered(null);
+  const machines = found.value.machines.filter(({ ssh }) => ssh !== null);
+  return grantMissing(context, request, { ...found.value, machines }, options);
+}
