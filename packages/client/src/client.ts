@@ -168,6 +168,9 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       ask('listPreviews', { of: target, query: { after }, signal }),
     /** Resolves once the request is recorded. `previews` shows its result. */
     changePreview: call('changePreview'),
+    /** Resolves once the move is recorded. `latestMove` shows its progress and its result. */
+    moveService: call('moveService'),
+    latestMove: call('getMove'),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),

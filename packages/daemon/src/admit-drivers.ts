@@ -24,7 +24,7 @@ export async function admitDrivers(
     usesOf(host, of.launch?.manager?.driver, of.route, runners);
   // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
   // deployment waits.
-  const inUse = new Set(serving === undefined ? [] : uses(serving, {}).map(({ driver }) => driver));
+  const inUse = new Set(serving?.machine !== plan.machine ? [] : uses(serving, {}).map(({ driver }) => driver));
   if (inUse.has('container')) inUse.add('container runner');
   for (const { driver, trial } of uses(plan, builds ? plan.runners : {})) {
     const tried = inUse.has(driver) ? undefined : await trial();

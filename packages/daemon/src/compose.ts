@@ -40,6 +40,7 @@ import { Agents } from './machines/agents.ts';
 import { machineParts } from './machines/compose.ts';
 import { fleetContainers } from './machines/containers.ts';
 import { machinePorts } from './machines/engine-ports.ts';
+import { ServiceMoves } from './move/moves.ts';
 import { composeNotify, type Notify } from './notify/compose.ts';
 import { checkSecrets } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/deployer.ts';
@@ -122,7 +123,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     policies,
     () => notify.hasListeners(),
     createRemoval(context, { ...drivers, people: () => page }),
-  );
+  ).then((made) => drivers.moves.guard(made));
+  const moves = new ServiceMoves({ context, drivers, engine });
   const events = new EventLog(context.machine.ids.fresh('life'));
   const certificates = composeCertificates(context, drivers, engine);
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
@@ -227,6 +229,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     region,
     doctor,
     machines,
+    moves,
     polling,
     tags,
     watching: watching.parts,
@@ -252,6 +255,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       await backups.trials.load();
       await watching.load();
       await engine.start();
+      moves.start();
       sleep.start();
       sampler.start();
       const tookMs = context.machine.clock.monotonicMs() - begunMs;
@@ -284,6 +288,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       return ok('serving');
     },
     async stop() {
+      moves.stop();
       keeper.stop();
       forge.stop();
       await sleep.stop();

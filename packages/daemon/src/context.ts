@@ -37,6 +37,7 @@ import { TAGS_KIND } from './followed-tags/record.ts';
 import { makeRoomToStart } from './full-disk.ts';
 import { MACHINE_KINDS } from './machines/record.ts';
 import { MachineRecords } from './machines/records.ts';
+import { MOVE_KIND } from './move/record.ts';
 import { DOMAIN_KINDS } from './page/domain-record.ts';
 import { PAGE_KINDS } from './page/record.ts';
 import { POLL_KIND } from './polling/record.ts';
@@ -61,6 +62,7 @@ export const DAEMON_KINDS = [
   POLL_KIND,
   TAGS_KIND,
   PREVIEW_KIND,
+  MOVE_KIND,
   FOLLOWED_KIND,
   TRIAL_KIND,
   WATCH_KIND,

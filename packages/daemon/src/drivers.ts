@@ -55,6 +55,7 @@ import { MACHINE } from './machine.ts';
 import type { Agents } from './machines/agents.ts';
 import { createHosts, type Hosts } from './machines/hosts.ts';
 import { machineForPlanning } from './machines/projects.ts';
+import { MoveStore } from './move/move-store.ts';
 import { assembleObserver } from './observer/installed-program.ts';
 import { whyDashboardName } from './page/domain-record.ts';
 import { planWithTemplate } from './project-binding/template.ts';
@@ -63,7 +64,7 @@ import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
 import { UsageStore } from './usage/store.ts';
-import { admittedOf, builtLast } from './verify/dossier.ts';
+import { admittedOf } from './verify/dossier.ts';
 
 /** The drivers for all external systems that the daemon uses. */
 export interface Drivers {
@@ -77,6 +78,7 @@ export interface Drivers {
   readonly source: GitSource;
   readonly subjects: CommitSubjects;
   readonly deploymentLogs: DeploymentLogs;
+  readonly moves: MoveStore;
   readonly usage: UsageStore;
   readonly authorizations: AuthorizationStore;
   readonly builds: BuildShelf;
@@ -134,6 +136,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     key: authority.signingKey,
     ids,
   });
+  const moves = await MoveStore.open(context);
   const packages = packagesOn(context);
   const planning: HostOptions['release'] = {
     packages,
@@ -145,7 +148,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     async served(target) {
       // A service that is down moves without an admission, so the records may name an older release.
       const moved = await (await packaged())?.latest(target);
-      return moved && (await admittedOf(context.store, target)) === null ? moved : builtLast(context.store, target);
+      return moved && (await admittedOf(context.store, target)) === null ? moved : moves.builtLast(target);
     },
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),
@@ -231,7 +234,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     return readable.ok ? planned : readable;
   };
   const planAny: typeof local.planAny = async (request, signal) => {
-    const planned = await planWithTemplate(context, request.target, () => checkedPlan(request, signal));
+    const planned = await planWithTemplate(context, request.target, () => checkedPlan(moves.pinned(request), signal));
     if (!planned.ok || request.retained !== undefined) return planned;
     const plan = await withBuildSecrets(context, planned.value.plan, (secret) => readSecret(secret, secrets));
     return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;
@@ -304,6 +307,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
       context.log.warn({ err, part: 'usage' }, 'the history of a service could not be written or read'),
     ),
     home,
+    moves,
     routeSettings: new RouteSettingsKeeper(context, hosts, home),
     link,
     bootstrap,

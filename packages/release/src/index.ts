@@ -72,7 +72,7 @@ export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-f
 export type { BucketAccess } from './fleet/bucket.ts';
 export { type ClusterSettings, hasCertificateIssuer } from './fleet/clusters.ts';
 export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
-export { type AcmeAuthority, bindTogether, type Fleet, fleetOn, routeName } from './fleet/fleet.ts';
+export { type AcmeAuthority, bindTogether, type Fleet, fleetOn, fleetWith, routeName } from './fleet/fleet.ts';
 export { type MachinesSettings, machineName } from './fleet/machines.ts';
 export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
 export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';

@@ -40,6 +40,7 @@ export * from './rollout.ts';
 export * from './route-settings.ts';
 export * from './sealed.ts';
 export * from './secrets.ts';
+export * from './service-move.ts';
 export * from './session.ts';
 export * from './status.ts';
 export * from './stop.ts';

@@ -88,6 +88,8 @@ export const machineConnection = z.object({
 
 export const prepareMachinesRequest = z.strictObject({
   services: z.array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/)).max(1_000),
+  /** The machine is one end of a move, so it must be able to send and to receive their data. */
+  forMove: z.exactOptional(z.literal(true)),
   /** By default, the machines that their bindings name. */
   machine: z.exactOptional(z.string().max(253)),
 });

@@ -9,6 +9,7 @@ import { projectStatus } from './project-status.ts';
 import { regionAnswer } from './region.ts';
 import { staged } from './rollout.ts';
 import { inMaintenance } from './route-settings.ts';
+import { serviceMove } from './service-move.ts';
 import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 import { usageFigures } from './usage.ts';
@@ -186,6 +187,8 @@ export const targetStatus = z.object({
   ),
   /** Omitted for a target on the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
+  /** Set while its app moves between the daemon's machine and agents. */
+  move: z.exactOptional(serviceMove),
   /** Set while `idunn adopt` is neither finished nor undone. `next` is the command to run next. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
   desired: z.enum(['up', 'down']),

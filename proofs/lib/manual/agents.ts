@@ -58,11 +58,9 @@ export const agents: Chapter = [
   },
   {
     page,
-    begins: 'idunn down files',
-    fill: {
-      'idunn up': `sed -i '/^node = /d' $bindings/files.toml; idunn up`,
-      'down files': 'down files --timeout 60',
-    },
+    begins: 'idunn move files',
+    before: 'eventually "idunn machine list | grep attached"',
+    fill: { 'files local': 'files local --yes' },
     after: `idunn status files | grep 'files .* healthy' | grep -v raven
       as_raven node idunn-agent uninstall; eventually "idunn machine list | grep silent"
       as_raven node idunn-agent install`,

@@ -15,9 +15,9 @@ export const NODE = realpathSync(join(import.meta.dirname, '../../../node_module
 
 /**
  * A fleet, and the agent of its machine `raven`, which runs from the folder that `idunn machine agent` writes.
- * `within`: words that run the daemon and the agent in a network namespace.
+ * `within`: words that run the daemon and the agent in a network namespace. `host`: the daemon's address there.
  */
-export async function makeFleetWithAgent(t: TestContext, within: readonly string[] = []) {
+export async function makeFleetWithAgent(t: TestContext, within: readonly string[] = [], host = '127.0.0.1') {
   let endAgentFirst = async (): Promise<void> => undefined;
   t.after(() => endAgentFirst());
   const fleet: Fleet = await makeFleet(t);
@@ -89,7 +89,7 @@ export async function makeFleetWithAgent(t: TestContext, within: readonly string
       writeFolder = (): unknown => succeeds('machine', 'agent', folder),
     ): Promise<number> {
       const port = Number(new URL(fleet.url).port) + 19;
-      await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "127.0.0.1:${port}"\n`);
+      await appendFile(join(fleet.directory, 'fleet.toml'), `\n[machines]\nlisten = "${host}:${port}"\n`);
       const daemon = await fleet.daemon();
       const { url, code } = JSON.parse(await succeeds('machine', 'add', 'raven', '--json'));
       await writeFolder();

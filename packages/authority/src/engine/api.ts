@@ -133,8 +133,11 @@ export interface EngineApi {
    */
   start(): Promise<void>;
   submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>>;
-  /** Deletes no release while `work` builds and uses one that no record names. Then deletes the unused ones. */
-  withUnrecordedBuild<T>(target: string, work: () => Promise<T>): Promise<T>;
+  /**
+   * Deletes no release while `work` builds and uses one that no record names. Then deletes the unused ones. `machine`
+   * defaults to the one that builds the target.
+   */
+  withUnrecordedBuild<T>(target: string, work: () => Promise<T>, machine?: string): Promise<T>;
   /** The machine on which the target may have processes, whatever its binding says now. */
   machineOf(target: string): string;
   /**

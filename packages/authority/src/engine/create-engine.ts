@@ -232,10 +232,12 @@ export function createEngine(
   }
 
   const api: EngineApi = {
-    withUnrecordedBuild: (target, work) =>
+    withUnrecordedBuild: (target, work, machine) =>
       collections
-        .build(target, work)
-        .finally(() => collections.collectOn(ports.on(options.machine), (fault) => core.fault(fault, target))),
+        .build(target, work, machine)
+        .finally(() =>
+          collections.collectOn(ports.on(machine ?? options.machine), (fault) => core.fault(fault, target)),
+        ),
     async start(): Promise<void> {
       await Promise.all([core.incidents.load(), jobs.load(), releases.registry.load()]);
       await batches.load();

@@ -18,6 +18,7 @@ type AddedByDaemon =
   | 'allowsPreviews'
   | 'hasNoRepository'
   | 'machine'
+  | 'move'
   | 'adoption'
   | 'maintenance'
   | 'poll'

@@ -34,8 +34,9 @@ export async function grantOnMachine(
   machine: string,
   services: readonly string[],
   options: GrantOptions,
+  purpose: Pick<PrepareMachinesRequest, 'forMove'> = {},
 ): Promise<Answer<null>> {
-  const request = { machine, services: [...services] };
+  const request = { machine, services: [...services], ...purpose };
   const found = await context.client.prepareMachines(request);
   return found.ok ? grantMissing(context, request, found.value, options) : found;
 }

@@ -30,7 +30,7 @@ export async function applySettings(
   const before = await client.changeProject(target, {});
   if (!before.ok) return before;
   if (options.machine !== undefined && options.machine !== before.value.machine) {
-    const remedy = 'Leave out --machine, or move it with a backup: docs/guides/machines.md#move-a-service.';
+    const remedy = 'Leave out --machine, or use idunn move.';
     return declined('request-invalid', `${target} is on ${before.value.machine}, and up moves no data`, remedy);
   }
   const typed = options.website === 'none' ? undefined : options.website;

@@ -179,11 +179,12 @@ function moveCommands(idunn: Command, environment: Environment, finish: Finish):
   following(
     idunn
       .command('move')
-      .description('move a service, with its data, to another machine of the region')
-      .argument('<service>', 'a service of the region', targetName)
-      .argument('[machine]', 'a machine (default: the best one)', machineName),
+      .description('move a service, with its data and its servers, to another machine')
+      .argument('<service>', 'the service', targetName)
+      .argument('[machine]', 'a machine of the fleet or the region (default in a region: the best one)', machineName)
+      .option('--yes', 'ask no questions'),
   ).action(async (service: string, machine: string | undefined, _options, command: Command) => {
-    const { move } = await import('./moves.ts');
+    const { move } = await import('../move/move.ts');
     finish(await move(environment, service, machine ?? null, command.optsWithGlobals()));
   });
   following(

@@ -119,6 +119,7 @@ function nameAt(targets: readonly TargetStatus[], at: number, style: Style): str
 }
 
 function markOf(target: TargetStatus, style: Style): string {
+  if (target.move !== undefined && target.down !== undefined) return style.bold('moving');
   // In maintenance its clients get 503, even if the service is healthy.
   if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
   const health = isAtWork(target) ? 'deploying' : shownHealth(target);

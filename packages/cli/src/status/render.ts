@@ -9,6 +9,7 @@ import { waitText } from '../follow/phases.ts';
 import { dependencyLine } from '../graph/render.ts';
 import { hasFailed, jobLine } from '../jobs/render.ts';
 import { machineTable, silenceLines } from '../machines/render.ts';
+import { moveStatusLines } from '../move/render.ts';
 import { renderRegion } from '../region/render.ts';
 import {
   ago,
@@ -177,7 +178,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...(adoption === undefined
       ? []
       : [`${style.note('adoption')} of ${adoption.unit} is at: ${adoption.phase}. ${adoption.next}`]),
-    ...downLines(target, nowMs),
+    ...(target.move === undefined ? downLines(target, nowMs) : moveStatusLines(target, style)),
     ...maintenanceLines(target, nowMs, style),
     ...detail(pollLines(target, nowMs, style), hasPollProblem(target)),
     ...tagLines(target, nowMs, style),

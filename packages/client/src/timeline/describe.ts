@@ -40,6 +40,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',
   'server.changed': 'Changed the version or port',
+  'move.done': 'Moved from {from} to {to}',
+  'move.failed': 'The move from {from} to {to} failed',
   'server.added': 'Added the database {name}',
   'preview.added': 'Asked for a preview of {branch}',
   'preview.reset': 'Reset the preview of {branch}',

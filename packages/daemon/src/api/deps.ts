@@ -52,6 +52,7 @@ import type { Forge } from '../forge/forge.ts';
 import type { GraphViews } from '../graph/view.ts';
 import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { Hosts } from '../machines/hosts.ts';
+import type { MoveParts } from '../move/api.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { Previews } from '../previews/api.ts';
@@ -201,6 +202,7 @@ export interface ApiParts {
   readonly polling?: Pick<Poller, 'statusOf'>;
   readonly forge?: Forge;
   previews?(): Promise<Previews>;
+  readonly moves?: MoveParts;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
   readonly projectOf?: ReadProject;

@@ -8,6 +8,7 @@ import { execRoutes } from '../exec/routes.ts';
 import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import { machineSetupRoutes } from '../machines/routes.ts';
+import { moveRoutes } from '../move/routes.ts';
 import { newServiceRoutes } from '../new-service/routes.ts';
 import { previewRoutes } from '../previews/routes.ts';
 import { whyNotFromPage } from '../project-binding/machine-grants.ts';
@@ -220,6 +221,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   projectBindingRoutes(server, parts, knowsAtHome);
   domainRoutes(server, parts, knowsAtHome);
   previewRoutes(server, parts, knowsAtHome);
+  moveRoutes(server, parts, knows);
   routeSettingsRoutes(server, parts, knows);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);

@@ -95,7 +95,9 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
       const watch = parts.watching?.statusOf(view.target);
+      const move = parts.moves?.statusOf(view.target);
       const more = {
+        ...(move && { move }),
         ...(symptom && { symptom }),
         ...(watch && { watch }),
         ...(backupTrial && { backupTrial }),

@@ -1,5 +1,6 @@
 import type { MachinePorts, MigrationPort, RestorePort } from '@idunn/authority';
 import { isDigest, ok } from '@idunn/kernel';
+import type { MoveStore } from '../move/move-store.ts';
 import type { BackupKeeper } from './manager.ts';
 
 /**
@@ -10,6 +11,7 @@ export function withBackupSettings(
   host: Pick<MachinePorts, 'restore' | 'migration'>,
   keeper: BackupKeeper,
   warn: (error: unknown) => void,
+  moves?: Pick<MoveStore, 'dataVersion'>,
 ): PropertyDescriptorMap {
   const located = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
     const { backupRoot } = keeper.settingsOf(request.plan.target).location;
@@ -18,7 +20,9 @@ export function withBackupSettings(
   const restore = (port: RestorePort): RestorePort => ({
     async verify(request, signal) {
       const verified = await port.verify(request, signal);
-      if (!verified.ok || verified.value.revision !== undefined || !isDigest(verified.value.digest)) return verified;
+      if (!verified.ok || verified.value.revision !== undefined) return verified;
+      if (!isDigest(verified.value.digest))
+        return ok({ ...verified.value, ...(await moves?.dataVersion(request.plan.target)) });
       // This is a whole backup, so it names a commit. An older agent does not pass that on.
       const found = await keeper.find(request.fromService ?? request.plan.target, request.file, signal);
       return found.ok ? ok({ ...verified.value, revision: found.value.manifest.revision }) : verified;

@@ -165,6 +165,19 @@ export class BackupKeeper {
     return taken;
   }
 
+  /** Backs up one stopped service, without its parts. A repeat with the same time returns the same file. */
+  async takeOnce(order: BackupOrder, occasion: Occasion, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const settings = this.settingsOf(order.target);
+    const find = async (): Promise<BackupFile | undefined> =>
+      (await this.scheduled(order.target, settings, order.kind)).find(
+        (one) => one.manifest.takenAt === occasion.takenAt,
+      );
+    // The host refuses a file that exists. An agent may also still be writing it for a dead daemon, so look afterwards.
+    const taken = await this.#take(order, signal, settings, occasion);
+    const earlier = taken.ok ? undefined : await find();
+    return earlier === undefined ? taken : ok(earlier);
+  }
+
   /** The backups of the servers that are taken with those of this app. */
   async snapshotsOf(app: string): Promise<readonly BackupFile[]> {
     const parts = snapshotParts(this.#context.fleet.last.fleet, app);

@@ -47,7 +47,7 @@ export function machinePorts(
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
       removal: { value: local.removal, configurable: true },
       ...replayPorts(host),
-      ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error))),
+      ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error)), drivers.moves),
     });
   return {
     on(name) {

@@ -23,12 +23,19 @@ const EVERYDAY: readonly Feature[] = [
 ];
 const NOTHING = { features: [], programs: [], paths: [], grants: [], users: [] } as const;
 
-async function needsOn(context: DaemonContext, machine: string, target: string): Promise<ServiceNeeds> {
+async function needsOn(
+  context: DaemonContext,
+  machine: string,
+  target: string,
+  forMove: boolean,
+): Promise<ServiceNeeds> {
   const { fleet } = context.fleet.last;
   const bound = fleet.bindings.get(target);
   // Only a Compose project needs its machine before it has a binding.
   if (bound === undefined) return { ...NOTHING, target, features: ['compose'] };
-  const needs = needsOfBinding(fleet, bound, machine);
+  const own = needsOfBinding(fleet, bound, machine);
+  const sendsData = forMove && (bound.binding.state !== undefined || own.features.includes('acme'));
+  const needs = sendsData ? { ...own, features: [...own.features, 'backup', 'offsite'] } : own;
   const last = (await builtLast(context.store, target))?.plan;
   if (last === undefined || last.machine === machine) return needs;
   // The service comes from another machine, and its data comes in a backup.
@@ -49,8 +56,9 @@ async function prepareOne(
   { name, ssh }: Pick<UnpreparedMachine, 'name' | 'ssh'>,
   setup: AgentSetup,
   services: readonly string[],
+  forMove: boolean,
 ): Promise<Outcome<UnpreparedMachine | null>> {
-  const needs = await Promise.all(services.map((target) => needsOn(context, name, target)));
+  const needs = await Promise.all(services.map((target) => needsOn(context, name, target, forMove)));
   const needed = await setup.missing(needs);
   if (Object.values(needed).some((some) => some.length > 0)) {
     const everyday = ssh === null ? [] : needed.targets.map((target) => ({ ...NOTHING, target, features: EVERYDAY }));
@@ -72,7 +80,7 @@ async function prepareOne(
 export async function prepareMachines(
   context: DaemonContext,
   hosts: Pick<Hosts, 'agentOf'>,
-  { services, machine }: PrepareMachinesRequest,
+  { services, machine, forMove }: PrepareMachinesRequest,
 ): Promise<Outcome<MachinePreparation>> {
   const answer: MachinePreparation = { schema: 'idunn.machine-preparation/v1', machines: [] };
   if (context.machines.entries().length === 0) return ok(answer);
@@ -86,7 +94,7 @@ export async function prepareMachines(
     if (remote !== null && isNamed && !isAttached) return refused(notAttached(name));
     // An older agent names what it lacks when it refuses the plan.
     if (remote?.setup === undefined || !isAttached || (!isNamed && ssh === null)) continue;
-    const prepared = await prepareOne(context, { name, ssh }, remote.setup, there).catch(asRefused);
+    const prepared = await prepareOne(context, { name, ssh }, remote.setup, there, forMove === true).catch(asRefused);
     if (!prepared.ok) return prepared;
     if (prepared.value !== null) answer.machines.push(prepared.value);
   }

@@ -61,6 +61,14 @@ export async function makeStateDirectories([state, ...inside]: readonly string[]
   for (const one of [state, ...inside]) await mkdir(one, { recursive: true, mode: 0o700 });
 }
 
+/** Creates the users that are missing. The later ones join the group of the first. */
+export async function makeUsers(users: readonly string[]): Promise<void> {
+  for (const [at, name] of users.entries()) {
+    const [program, ...words] = useradd(name, at === 0 ? null : (users[0] ?? null));
+    if ((await accountOf(name)).kind !== 'seen') await promisify(execFile)(program, words, USERADD);
+  }
+}
+
 type NewBinding = Omit<Drafted, 'draft' | 'secrets'> & Pick<Drafted['draft'], 'target' | 'binding'>;
 
 /** Creates a binding with its users and directories. */
@@ -74,10 +82,7 @@ export async function grantBinding(
   // Write the history first, so that no grant exists without an entry (I6).
   await record('binding.granted');
   try {
-    for (const [at, name] of users.entries()) {
-      const [program, ...words] = useradd(name, at === 0 ? null : (users[0] ?? null));
-      if ((await accountOf(name)).kind !== 'seen') await promisify(execFile)(program, words, USERADD);
-    }
+    await makeUsers(users);
     await makeStateDirectories(directories);
     await mkdir(dirname(binding.path), { recursive: true, mode: 0o755 });
     const file = replaces ? join(dirname(binding.path), `.${target}.adding`) : binding.path;

@@ -69,6 +69,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/authorizations': 'view',
   'GET /v1/targets/:target/certificates': 'view',
   'GET /v1/targets/:target/backups': 'view',
+  'GET /v1/targets/:target/move': ofPath,
   'GET /v1/targets/:target/jobs': 'view',
   'GET /v1/targets/:target/usage': 'view',
   'GET /v1/targets/:target/rollout': 'view',

@@ -44,7 +44,11 @@ export const machinesErrors = entries({
   }),
   'machine-changed': userFinal({
     reason: 'The binding names another machine than the one that the service is on.',
-    remedy: 'Run idunn down first, and copy the service’s state to the new machine.',
+    remedy: 'Run idunn move SERVICE MACHINE, which takes the data along.',
+  }),
+  'service-not-movable': userFinal({
+    reason: 'The service cannot move to another machine as it is now.',
+    remedy: 'Remove the cause that the message names, and run idunn move again.',
   }),
   'machine-removed': userFinal({
     reason: 'The service’s machine was removed, so Idunn cannot see or stop what runs there.',

@@ -151,6 +151,14 @@ export function assembleFleet(
   };
 }
 
+/** The fleet with some bindings replaced. In a conflict, these are the faulty ones. */
+export function fleetWith(fleet: Fleet, edited: readonly BindingDocument[]): { fleet: Fleet; faults: ConfigFault[] } {
+  const replaced = new Set(edited.map(({ binding }) => binding.target));
+  const others = [...fleet.bindings.values()].filter(({ binding }) => !replaced.has(binding.target));
+  const { byTarget, faults } = bindTogether([...others, ...edited]);
+  return { fleet: { ...fleet, parts: partsByApp(byTarget), bindings: withServerLogins(byTarget) }, faults };
+}
+
 /** Parts have no parts. One whose app has no valid binding is an ordinary service, which outlives that app. */
 function partsByApp(bound: ReadonlyMap<string, BindingDocument>): ReadonlyMap<string, readonly Binding[]> {
   const isApp = (name = ''): boolean => bound.has(name) && bound.get(name)?.binding.part_of === undefined;

@@ -1,6 +1,7 @@
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
 import type { Binding } from '../binding/schema.ts';
+import type { Fleet } from '../fleet/fleet.ts';
 import type { Declaration } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
@@ -52,6 +53,8 @@ export interface PlanOrder {
   readonly target: string;
   readonly ref?: string;
   readonly choices?: BuildChoices;
+  /** For a move: the fleet as it will be once the bindings name the new machine. */
+  readonly fleet?: Fleet;
   /** Hears of the tools that are installed. */
   readonly progress?: ReleaseProgress;
   /** Called before a tool is installed, which may take much longer than planning. */

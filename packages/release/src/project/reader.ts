@@ -47,9 +47,10 @@ export function createProjectReader(ports: ReleaseServicePorts, own: CommitReade
     reader: CommitReader,
   ): Promise<Outcome<ProjectOutline>> {
     const served = await ports.served(binding.target);
+    // A move deploys the same commit, and its old release is on another machine.
+    if (served?.plan.machine !== binding.node) return ok(outline);
     const [before, root] = [served && outlineIn(served.plan), binding.state?.root];
-    if (!served || !before || !root || !('state' in served.plan) || served.plan.state?.root !== root)
-      return ok(outline);
+    if (!before || !root || !('state' in served.plan) || served.plan.state?.root !== root) return ok(outline);
     const left = await reader.abandoned(binding.target, { root, release: served.release, outline: before }, outline);
     if (!left.ok) return left;
     return left.value.length === 0 ? ok(outline) : refused(dropsData(binding.target, root, left.value));

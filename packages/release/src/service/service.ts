@@ -75,7 +75,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
   async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
     const { target, ref, choices = {}, portsTaken, trial } = order;
-    const whole = ports.fleet();
+    const whole = order.fleet ?? ports.fleet();
     const bound = installedOf(target)?.binding ?? whole.bindings.get(target);
     if (bound === undefined) {
       return refused(

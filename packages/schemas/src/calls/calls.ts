@@ -78,6 +78,8 @@ const deployments = {
     'changePreviewRequest',
     'previewChanged',
   ),
+  getMove: get('/v1/targets/:target/move', 'The latest move to another machine of the fleet', 'serviceMove'),
+  moveService: post('/v1/targets/:target/move', 'Move an app with its data', 'serviceMoveRequest', 'serviceMove'),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

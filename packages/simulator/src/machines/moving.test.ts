@@ -10,6 +10,7 @@ const STATELESS = { ...THERE, stores: 0 };
 const FOR_EVER = { forMs: 10_000_000, noticedAfterMs: 0 };
 const ASKED = {
   up: { kind: 'up', ref: 'good/2' },
+  upAnew: { kind: 'up', ref: 'good/2', newState: true },
   down: { kind: 'down' },
   remove: { kind: 'remove', deleteState: false },
   rollback: { kind: 'rollback', to: null },
@@ -86,6 +87,14 @@ test('a target with state moves only to where its state was copied', async () =>
   assert.deepEqual([await run('up'), sim.engine?.machineOf('app')], ['machine-changed', 'raven']);
   sim.world.stateOf('app').machine = 'local';
   assert.deepEqual([await run('up'), living(), oneWriter(sim.world)], ['admitted', ['local'], []]);
+});
+
+test('--new-state gives up the data on the old machine, but only once the target is down there', async () => {
+  const { sim, run, bind, living } = await serving(THERE);
+  bind(null);
+  assert.deepEqual([await run('upAnew'), living(), await run('down')], ['machine-changed', ['raven'], 'done']);
+  assert.notEqual(await run('upAnew'), 'machine-changed');
+  assert.deepEqual([sim.engine?.machineOf('app'), oneWriter(sim.world)], ['local', []]);
 });
 
 test('a restore moves a target only once it is down, and only with a good backup', async () => {

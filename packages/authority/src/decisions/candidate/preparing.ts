@@ -108,7 +108,7 @@ export function* checkedPlan(
   const { plan, warnings } = planned;
   yield* recordPlanWarnings(tx, warnings);
   if (warningIfLive !== undefined) yield* recordPlanWarnings(tx, [IF_LIVE + warningIfLive]);
-  yield* failOn(whyNotThere(e, plan));
+  yield* failOn(whyNotThere(e, plan, asksForNewState(tx)));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {
     yield fail(

@@ -10,7 +10,7 @@ const there = { ...NEW.plan, machine: 'raven' };
 test('I1: a target stays while anything of it may run', () => {
   assert.equal(mayMove(free), true);
   for (const busy of [TARGET, { ...free, stranded: INCUMBENT }, { ...free, draining: ['tx-0'] }]) {
-    assert.match(whyNotMoved(evidence({ target: busy, boundTo: 'raven' }))?.remedy ?? '', /idunn down app/);
+    assert.match(whyNotMoved(evidence({ target: busy, boundTo: 'raven' }))?.remedy ?? '', /idunn move app raven/);
   }
   assert.equal(whyNotMoved(evidence()), null);
 });
@@ -19,6 +19,7 @@ test('a move needs the latest state on the new machine, and a plan for that very
   const e = evidence({ target: free, boundTo: 'raven' });
   assert.match(whyNotThere(e, there)?.reason ?? '', /The state of app is on local/);
   assert.equal(whyNotThere({ ...e, claim: seen(CLAIM) }, there), null);
+  assert.equal(whyNotThere(e, there, true), null);
   const ahead = { ...e, claim: seen(CLAIM), target: { ...free, highestEpoch: 7 } };
   assert.match(whyNotThere(ahead, there)?.reason ?? '', /has an older one/);
   assert.equal(whyNotThere({ ...ahead, rows: seen(rows(8, null)) }, there), null);

@@ -1,19 +1,19 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type AnyPlan, isStaticPlan, type Plan } from '@idunn/release';
+import { type AnyPlan, isStaticPlan } from '@idunn/release';
 import { SINGLE, scaleOf } from '../../records/scale.ts';
-import { onDuty, type TargetRecord } from '../../records/target.ts';
+import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Persist } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 
-/** True if every process of the target is confirmed gone. The records of sites cannot move. */
+/** True if every process of the target is confirmed gone, and no site of it is served. */
 export const mayMove = (target: TargetRecord): boolean =>
   onDuty(target) === null &&
   target.restart === null &&
   target.draining.length === 0 &&
   // Only a `down` shows that the further replicas are gone too.
   (scaleOf(target).highest === 1 || target.down !== undefined) &&
-  target.flips === undefined;
+  servedSite(target) === null;
 
 /** The commands that move a target to the machine of its binding. */
 export const followsBinding = ({ request }: TransactionRecord): boolean =>
@@ -23,10 +23,9 @@ export const followsBinding = ({ request }: TransactionRecord): boolean =>
 export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence): Refusal | null {
   if (boundTo === undefined || mayMove(target)) return null;
   const { target: name, machine } = target;
-  const command = target.flips === undefined ? 'down' : 'remove';
   const isUnheard = there !== undefined && there.standing !== 'attached' && !there.isCluster;
   const lost = isUnheard ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
-  const remedy = `Run idunn ${command} ${name} first, or put ${machine} back in the binding.${lost}`;
+  const remedy = `Run idunn move ${name} ${boundTo}, or put ${machine} back in the binding.${lost}`;
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });
 }
 
@@ -34,14 +33,15 @@ export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence)
  * The plan must be for the machine whose evidence was read. A state that is stored on another machine is never silently
  * replaced.
  */
-export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
+export function whyNotThere(e: DeployEvidence, plan: AnyPlan, isNewState = false): Refusal | null {
   const { boundTo, target, claim, rows } = e;
   if (boundTo === undefined) return null;
   const { target: name, machine } = target;
-  if (plan.machine !== boundTo || isStaticPlan(plan)) {
+  if (plan.machine !== boundTo || (isStaticPlan(plan) && target.flips === undefined)) {
     const remedy = `Run idunn up ${name} again. To make it a static release, run idunn remove ${name} first.`;
     return refusal('machine-changed', `The plan of ${name} does not fit its move from ${machine}.`, { remedy });
   }
+  if (isStaticPlan(plan) || isNewState) return null;
   // An unreadable claim is handled by a separate wait.
   if (plan.state === null || claim.kind === 'unknown') return null;
   const epochs = rows.kind === 'seen' ? Object.values(rows.value).map(({ epoch }) => epoch) : [];
@@ -51,7 +51,7 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
   const reason = `The state of ${name} is on ${machine}, and ${plan.state.root} on ${boundTo} has ${has}.`;
   const remedy =
     `Copy the whole state there, or run idunn restore ${name} --from BACKUP with a file on ${boundTo}. ` +
-    `To go on with what is there, run idunn remove ${name} first, which also deletes its stored secrets.`;
+    `To go on with what is there, run idunn up ${name} --new-state.`;
   return refusal('machine-changed', reason, { remedy });
 }
 
@@ -60,10 +60,10 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan): Refusal | null {
  * The binding's number of replicas applies again.
  */
 export function moved(
-  { boundTo, target: { down, scale } }: DeployEvidence,
-  { machine }: Plan,
+  { boundTo, target: { down, scale, flips } }: DeployEvidence,
+  { machine }: AnyPlan,
 ): Pick<Persist, 'target'> {
   if (boundTo === undefined) return {};
   const forgotten = { ...(down && { down: { ...down, last: null } }), ...(scale && { scale: SINGLE }) };
-  return { target: { machine, retained: [], admissions: [], ...forgotten } };
+  return { target: { machine, retained: [], admissions: [], ...(flips && { flips: [] }), ...forgotten } };
 }

@@ -5,7 +5,7 @@ import { flipsOf, onDuty, servedSite } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { isSamePlan, planRecord, recordPlanWarnings, unasked } from '../candidate/preparing.ts';
 import { isRevoked, passPermit, whySourceRevoked } from '../checks/permit.ts';
-import { whyNotThere } from '../machine/moving.ts';
+import { moved, whyNotMoved, whyNotThere } from '../machine/moving.ts';
 import { isPast, outOfPlanningTime, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, resultAbout } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
@@ -22,7 +22,7 @@ export function* beginSiteUp(
 ): Fallible<Decision> {
   yield* recordPlanWarnings(tx, warnings);
   if (onDuty(e.target) !== null) yield fail(kindChanged(tx.target, 'a service', 'a static release'));
-  yield* failOn(whyNotThere(e, plan));
+  yield* failOn(whyNotMoved(e) ?? whyNotThere(e, plan));
   const served = servedSite(e.target);
   if (served !== null) yield* failOn(whyMoved(sitePlan(e, served.plan), plan));
   yield* readLink(e, plan, plannedUntilMs(tx, e));
@@ -31,7 +31,7 @@ export function* beginSiteUp(
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   const { digest, extra } = planRecord(tx, plan);
-  return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), extra });
+  return enter({ phase: 'sealing', plan: digest, site: null }, { ...unasked(plan), ...moved(e, plan), extra });
 }
 
 /** An arrival in a region deploys a release that is already sealed. */

@@ -106,8 +106,8 @@ export class Collections {
     this.#actors = actors;
   }
 
-  build<T>(target: string, work: () => Promise<T>): Promise<T> {
-    return this.#gateOf(this.#builderOf(target)).build(work);
+  build<T>(target: string, work: () => Promise<T>, machine?: string): Promise<T> {
+    return this.#gateOf(machine === undefined ? this.#builderOf(target) : this.#core.ports.on(machine)).build(work);
   }
 
   collectOn(machine: MachinePorts, onFault: (fault: unknown) => void): void {

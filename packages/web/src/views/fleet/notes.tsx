@@ -125,6 +125,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   if (status.failed && transaction === null && incidents.length === 0 && !isNotUp(status)) {
     add({ tone: 'warn', title: timed('Its last deployment failed', status.failed.at), children: why });
   }
+  if (status.move) add({ tone: 'warn', title: 'Moving:', text: status.move.steps.at(-1) });
   if (status.maintenance) add({ tone: 'warn', title: 'In maintenance', text: status.maintenance.reason });
   if (symptomText(status)) add({ tone: 'bad', title: 'Failing:', text: symptomText(status) });
   for (const [title, text] of symptomsOf(status)) add({ tone: 'warn', title, text });

@@ -49,6 +49,13 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
           )}
         </div>
       )}
+      {status.move && (
+        <div className="notice warn">
+          <p>
+            <strong>Moving:</strong> {status.move.steps.at(-1)}
+          </p>
+        </div>
+      )}
       {status.maintenance && (
         <div className="notice warn">
           <p>

@@ -1,0 +1,116 @@
+import { type Answer, answered, type DeepReadonly, type ServiceMove, type ServiceMoveRequest } from '@idunn/client';
+import { pause } from '@idunn/kernel';
+import { type Context, refuse } from '../context.ts';
+import { EXIT, exitOfRefusal } from '../exit.ts';
+import type { FollowOptions } from '../follow/follow.ts';
+import { grantOnMachine } from '../machines/grant.ts';
+import { reasonIn } from '../region/members.ts';
+import { agrees } from '../render/confirm.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
+import { notConfirmed } from '../server/further.ts';
+import { planLines, resultLines } from './render.ts';
+
+export interface FleetMoveOptions extends FollowOptions {
+  readonly yes?: boolean;
+}
+
+type Move = DeepReadonly<ServiceMove>;
+type Request = Pick<ServiceMoveRequest, 'machine' | 'backups'> & Readonly<{ service: string }>;
+
+const LOOK_MS = 250;
+/** A step's progress is printed once the output has been still for this long. */
+const DETAIL_MS = 5_000;
+/** How long to retry an unreachable daemon. */
+const GIVE_UP_MS = 60_000;
+
+const EXIT_CODES: Readonly<Record<Move['state'], number>> = {
+  planned: EXIT.done,
+  unchanged: EXIT.done,
+  moved: EXIT.done,
+  moving: EXIT.going,
+  returning: EXIT.going,
+  returned: EXIT.aborted,
+  stuck: EXIT.failed,
+};
+
+/** Moves an app between the daemon's machine and its agents. The daemon goes on if this command ends. */
+export async function moveInFleet(context: Context, request: Request, options: FleetMoveOptions): Promise<number> {
+  const { environment, json } = context;
+  const begun = await begin(context, request, options);
+  const followed = begun.ok && options.detach !== true ? await follow(context, begun.value, options) : begun;
+  if (!followed.ok) return refuse(environment, json, followed.refusal);
+  const move = followed.value;
+  // The caller of a recovery prints its own document.
+  if (json && request.backups !== undefined && move.state === 'moved') return EXIT.done;
+  if (json) printJson(environment, move);
+  else if (move.refusal !== null) refuse(environment, false, move.refusal);
+  say(context, resultLines(move));
+  return EXIT_CODES[move.state];
+}
+
+function say({ environment, json }: Context, lines: readonly string[]): void {
+  if (!json && lines.length > 0) printLines(environment.out, lines.map(printable));
+}
+
+async function begin(
+  context: Context,
+  { service, ...request }: Request,
+  options: FleetMoveOptions,
+): Promise<Answer<Move>> {
+  const { client, environment } = context;
+  const planned = await client.moveService(service, { ...request, dryRun: true });
+  // Naming the app's own machine ends a move that has not stopped it yet.
+  if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
+  if (!planned.ok || planned.value.state !== 'planned') return planned;
+  const { from, to, services } = planned.value;
+  // The caller of a recovery has asked its own question.
+  const isRecovery = request.backups !== undefined;
+  if (!isRecovery) {
+    say(context, planLines(planned.value));
+    if (options.yes !== true && !(await agrees(environment, `Move ${service} to ${to}?`))) return notConfirmed();
+  }
+  const listed = await client.machines();
+  if (!listed.ok) return listed;
+  // The old machine must let the data leave.
+  for (const machine of isRecovery ? [to] : [to, from]) {
+    if (!listed.value.machines.some(({ name }) => name === machine)) continue;
+    const granted = await grantOnMachine(context, machine, services, options, isRecovery ? {} : { forMove: true });
+    if (!granted.ok) return granted;
+  }
+  return client.moveService(service, { ...request, ...reasonIn(options) });
+}
+
+async function follow(context: Context, begun: Move, { timeout = Infinity }: FleetMoveOptions): Promise<Answer<Move>> {
+  const { environment, client } = context;
+  let move = begun;
+  let untilMs = environment.nowMs() + timeout * 1_000;
+  let answeredMs = environment.nowMs();
+  let shown = { detail: move.detail, atMs: answeredMs };
+  const forget = environment.onInterrupt(() => {
+    untilMs = 0;
+  });
+  say(context, move.steps.slice(-1));
+  try {
+    while (EXIT_CODES[move.state] === EXIT.going && environment.nowMs() < untilMs) {
+      await pause(environment, LOOK_MS);
+      const next = await client.latestMove(move.service);
+      const nowMs = environment.nowMs();
+      if (!next.ok) {
+        if (exitOfRefusal(next.refusal) === EXIT.refused || nowMs - answeredMs > GIVE_UP_MS) return next;
+        continue;
+      }
+      const { state, steps, detail, from } = next.value;
+      if (state === 'returning' && move.state === 'moving') say(context, [`The move failed. Going back to ${from}.`]);
+      say(context, steps.slice(move.steps.length));
+      if (steps.length > move.steps.length) shown = { detail: null, atMs: nowMs };
+      if (detail !== null && detail !== shown.detail && nowMs - shown.atMs >= DETAIL_MS) {
+        say(context, [`  ${detail}`]);
+        shown = { detail, atMs: nowMs };
+      }
+      [move, answeredMs] = [next.value, nowMs];
+    }
+    return answered(move);
+  } finally {
+    forget();
+  }
+}

@@ -1,0 +1,143 @@
+// Decides the steps of a move, and of the way back. Everything here is pure.
+import type { RefusalAnswer } from '@idunn/client';
+import { MACHINE } from '../machine.ts';
+import type { MoveMember, MoveStep, ServiceMoveRecord } from './record.ts';
+
+type Members = readonly MoveMember[];
+
+export interface StepSuccess {
+  /** The backup that now lies on the step's machine. */
+  readonly file?: string;
+  readonly notes?: readonly string[];
+}
+
+export interface StepFailure {
+  readonly refusal: RefusalAnswer;
+  /** The step's program got the lease before it failed. */
+  readonly mayHaveWritten: boolean;
+  /** The members that the engine has on the new machine by now. */
+  readonly arrived: readonly string[];
+  readonly isDestinationDestroyed: boolean;
+}
+
+export type StepResult = ({ readonly ok: true } & StepSuccess) | ({ readonly ok: false } & StepFailure);
+
+const each = (kind: MoveStep['kind'], members: Members, machine: string): MoveStep[] =>
+  members.map(({ target }) => ({ kind, target, machine }));
+const withData = (members: Members): Members => members.filter(({ hasData }) => hasData);
+const servers = (members: Members): Members => members.filter(({ isServer }) => isServer);
+const clients = (members: Members): Members => members.filter(({ isServer }) => !isServer);
+const stop = (members: Members, machine: string): MoveStep[] => each('stop', members.toReversed(), machine);
+
+const send = (members: Members, source: string, machine: string): MoveStep[] =>
+  source === machine ? [] : members.map(({ target }) => ({ kind: 'send', target, machine, source }));
+
+/** Data is copied only once its writers are gone. A client's backup has a dump, so its server stops later. */
+const leave = (members: Members, from: string, to: string): MoveStep[] => [
+  ...[clients(members), servers(members)].flatMap((group) => [
+    ...stop(group, from),
+    ...each('back-up', withData(group), from),
+  ]),
+  ...send(withData(members), from, to),
+];
+
+/** All data is in place before the first client starts. */
+const arrive = (members: Members, restored: Members, machine: string): MoveStep[] =>
+  [servers, clients].flatMap((group) => [
+    ...each('restore', group(restored), machine),
+    ...each('start', group(members), machine),
+  ]);
+
+export function stepsOf(
+  move: Pick<ServiceMoveRecord, 'service' | 'members' | 'from' | 'to' | 'isRecovery'>,
+): MoveStep[] {
+  const { service: target, members, from, to } = move;
+  const prepare: MoveStep[] = [...each('build', members, to), { kind: 'check', target, machine: to }];
+  const bind: MoveStep = { kind: 'bind', target, machine: to };
+  if (!move.isRecovery) {
+    const tidy: MoveStep = { kind: 'tidy', target, machine: from };
+    return [...prepare, ...leave(members, from, to), bind, ...arrive(members, withData(members), to), tidy];
+  }
+  const restored = members.filter(({ backups }) => MACHINE in backups);
+  // A database server has no backup of its own. Its clients' backups fill it.
+  const empty = servers(members).filter((one) => !restored.includes(one));
+  const others = members.filter((one) => !empty.includes(one));
+  const start = [...each('start-empty', empty, to), ...arrive(others, restored, to)];
+  return [...prepare, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start];
+}
+
+function stepsBack(move: ServiceMoveRecord, failure: StepFailure): MoveStep[] {
+  const { service: target, members, from, to, steps, position } = move;
+  const begun = steps.slice(0, position + 1);
+  const having = (kind: MoveStep['kind'], among: readonly MoveStep[]): Members =>
+    members.filter((one) => among.some((step) => step.kind === kind && step.target === one.target));
+  if (having('bind', begun).length === 0) return arrive(having('stop', begun), [], from);
+
+  const started = clients(having('start', failure.mayHaveWritten ? begun : begun.slice(0, -1)));
+  const arrived = members.filter((one) => failure.arrived.includes(one.target));
+  // A client may have acknowledged writes on the new machine, so the data comes back from there (P6).
+  const bringsData = started.length > 0 && !failure.isDestinationDestroyed;
+  return [
+    ...(bringsData ? leave(arrived, to, from) : stop(arrived, to)),
+    { kind: 'bind', target, machine: from },
+    ...arrive(members, withData(arrived), from),
+    { kind: 'tidy', target, machine: to },
+  ];
+}
+
+/** The record to store before the current step runs. */
+export function withIntent(move: ServiceMoveRecord, operationId: string, now: string): ServiceMoveRecord {
+  const takenAt = move.takenAt ?? (move.steps[move.position]?.kind === 'back-up' ? now : null);
+  return { ...move, operationId, operations: [...move.operations, operationId], takenAt };
+}
+
+/** The record to store after the current step. */
+export function withResult(move: ServiceMoveRecord, step: MoveStep, result: StepResult): ServiceMoveRecord {
+  if (result.ok) {
+    const { file, notes = [] } = result;
+    const members = move.members.map((one) =>
+      file !== undefined && one.target === step.target
+        ? { ...one, backups: { ...one.backups, [step.machine]: file }, departure: one.departure ?? file }
+        : one,
+    );
+    return advanced({ ...move, members, notes: [...move.notes, ...notes] });
+  }
+  // The app serves by now.
+  if (step.kind === 'tidy')
+    return advanced({ ...move, notes: [...move.notes, `The clean-up failed: ${result.refusal.reason}`] });
+  const needsDestination = move.to === step.machine || move.to === step.source;
+  if (move.state === 'returning' && needsDestination && result.isDestinationDestroyed && step.kind !== 'stop')
+    return turnedBack(move, result);
+  return move.state === 'returning' || move.isRecovery ? givenUp(move, result.refusal) : turnedBack(move, result);
+}
+
+function turnedBack(move: ServiceMoveRecord, result: StepFailure): ServiceMoveRecord {
+  // An interrupted way back may have brought the newer data of only some members.
+  const members = move.members.map((one) =>
+    one.departure === null ? one : { ...one, backups: { ...one.backups, [move.from]: one.departure } },
+  );
+  const hasStarted = move.steps.slice(0, move.position + 1).some(({ kind }) => kind === 'start');
+  const lost = `${move.to} was destroyed. If ${move.service} took any write there, that write is LOST.`;
+  const notes = result.isDestinationDestroyed && hasStarted ? [lost] : [];
+  const steps = [...move.steps.slice(0, move.position + 1), ...stepsBack(move, result)];
+  return advanced({ ...move, state: 'returning', members, steps, takenAt: null, notes, failures: [result.refusal] });
+}
+
+export const givenUp = (move: ServiceMoveRecord, why: RefusalAnswer): ServiceMoveRecord => ({
+  ...move,
+  state: 'stuck',
+  failures: [...move.failures, why],
+});
+
+/** Ends a move that has stopped nothing yet. */
+export function calledOff(move: ServiceMoveRecord, actor: string): ServiceMoveRecord {
+  const reason = `A command of ${actor} ended the move before anything had stopped.`;
+  const why = { code: 'cancelled-by-operator', reason, remedy: 'Run idunn move again when you are ready.' };
+  return { ...move, state: 'returned', notes: [], failures: [why] };
+}
+
+function advanced(move: ServiceMoveRecord): ServiceMoveRecord {
+  const next = { ...move, position: move.position + 1, operationId: null };
+  if (next.position < move.steps.length) return next;
+  return { ...next, state: move.state === 'moving' ? 'moved' : 'returned' };
+}
