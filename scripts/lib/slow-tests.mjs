@@ -12,6 +12,7 @@ export const NARROW_SWEEPS = pathsOf({
   src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
     restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded`,
   'src/data-version': 'data-version with-code',
+  'src/overlap': 'uploads',
   'src/projects': 'projects',
   'src/region': 'forgetting seeds server sweep',
   'src/sites': 'region sites',

@@ -9,7 +9,7 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   withCommandOptions(
     idunn
       .command('scale')
-      .description('set the number of replicas; the only store allowed is PostgreSQL with overlap')
+      .description('set the number of replicas; they can share PostgreSQL and the files beside it')
       .argument('<service>', 'a service', targetName)
       .argument(
         '<replicas>',

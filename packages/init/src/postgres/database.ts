@@ -111,7 +111,8 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   const waits = {
     what: `it also keeps ${files}, so each deployment stops the old build first, and requests wait meanwhile`,
     remedy:
-      'If it needs no such files, delete that store in the recipe, and add overlap = true to [state] in the binding.',
+      'If two versions may write those files at once, add shared_writers = true to [state] in the binding. ' +
+      'If it needs no such files, delete that store in the recipe, and add overlap = true instead.',
   };
   return {
     ...proposal,

@@ -171,6 +171,5 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     compose: 'Take replicas out of the binding, and set scale for a worker in the compose file.',
     server: OWN_SERVER,
     mysql: `Take replicas out of the binding. ${OWN_DATABASE}`,
-    'shared-writers': 'Take replicas out of the binding. Replicas need all of their data in PostgreSQL.',
   },
 };

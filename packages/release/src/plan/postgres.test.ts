@@ -161,9 +161,19 @@ test('only shared_writers lets two builds write files, and PostgreSQL beside the
     [startKindOf(plan), fence, postgres?.overlap, sharedWriters],
     ['overlapping', 'tree-empty', true, { backupOnDeploy: true }],
   );
-  const staged = shareOf({ ...plan, route: {} as Plan['route'] }, null);
-  assert.equal(staged.ok || staged.refusal.code, 'rollout-one-writer');
-  assert.match(whyNotReplicated(plan, 2) ?? '', /files beside its database/);
+});
+
+test('replicas and stages take uploads by shared_writers, and name that line only where it helps', () => {
+  function refusals(state: object, ...stores: object[]): readonly (string | null)[] {
+    const plan = valueOf(compiled(bindingText(state), recipeText([DATABASE, ...stores])));
+    const staged = shareOf({ ...plan, route: {} as Plan['route'] }, null);
+    return [whyNotReplicated(plan, 2), staged.ok ? null : `${staged.refusal.reason} ${staged.refusal.remedy}`];
+  }
+  const sqlite = { id: 'cache', kind: 'sqlite', path: 'cache.db' };
+  assert.deepEqual(refusals({ shared_writers: true }, FILES), [null, null]);
+  for (const text of refusals({ overlap: true }, FILES)) assert.match(text ?? '', /shared_writers = true in \[state]/);
+  for (const text of refusals({}, FILES, sqlite)) assert.doesNotMatch(text ?? assert.fail(), /shared_writers/);
+  for (const text of refusals({ shared_writers: true }, FILES, sqlite)) assert.match(text ?? '', /not for SQLite/);
 });
 
 test('shared_writers is refused where two builds could not share the files', () => {
@@ -171,7 +181,7 @@ test('shared_writers is refused where two builds could not share the files', () 
   const asked = recipeText([DATABASE, FILES]);
   const workload = { user: 'web', alternate_user: 'web-2' };
   assert.match(faults(shared({}, { workload }), asked), /needs one user for both versions/);
-  assert.match(faults(shared({}, { replicas: 2 }), asked), /needs one replica on one machine/);
+  assert.match(faults(shared({}, { region: {} }), asked), /stays on one Linux machine/);
   assert.match(faults(shared({ overlap: false }), asked), /contradicts overlap = false/);
   assert.match(faults(shared()), /needs a SQLite or file store/);
   assert.match(

@@ -9,6 +9,7 @@ import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
 import { serverStoreOf, traitsOf } from '../model/traits.ts';
 import { podContractOf } from './managers/kubernetes.ts';
+import { lacksSharedWriters } from './shared-writers.ts';
 
 /** The maximum number of replicas of one target. */
 export const REPLICA_LIMIT = 32;
@@ -37,13 +38,17 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   const server = serverStoreOf(state)?.kind;
   const byStore = server && refusedCell(server, ['replicas']);
   if (byStore) return `only one process may use ${FEATURES[byStore.feature]}`;
-  if (state !== null && state.fence !== 'sessions-ended') {
-    const what = traitsOf(state).hasServer ? 'files beside its database' : '[state]';
+  if (lacksSharedWriters(plan)) {
+    return 'the files beside its database need a deployment with shared_writers = true in [state] of the binding';
+  }
+  const { allowsManyWriters, sharesFiles, hasServer } = traitsOf(state);
+  if (state !== null && state.fence !== 'sessions-ended' && !allowsManyWriters) {
+    if (sharesFiles) return 'shared_writers allows replicas only for files beside PostgreSQL, and not for SQLite';
+    const what = hasServer ? 'files beside its database' : '[state]';
     return `it has ${what}, which only one process may write`;
   }
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
-  if (state !== null && !traitsOf(state).mayOverlap)
-    return 'its PostgreSQL store needs overlap = true in [state] for that';
+  if (state !== null && !allowsManyWriters) return 'its PostgreSQL store needs overlap = true in [state] for that';
   const cell = refusedCell('replicas', placesOfPlan(plan));
   if (cell !== null) return whyAt(cell.place);
   if (hasOwnUser(launch) && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {

@@ -18,7 +18,7 @@ export const sharesWriters = ({ state, rollout, compose }: Binding): boolean =>
 export function checkSharedWriters({ recipe }: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
   if (binding.state?.shared_writers !== true || recipe.state === undefined) return [];
   const cell = refusedCell('shared-writers', placesOfBinding(binding));
-  const where = 'state.shared_writers needs one replica on one machine';
+  const where = 'state.shared_writers needs a service that stays on one Linux machine';
   if (cell !== null) return cellFaults(cell, document, FIELD, 'feature-not-yet-supported', where);
   const why = whyNotShared(recipe, binding);
   return why === null ? [] : [faultAt(document, FIELD, 'invalid-value', `state.shared_writers ${why}`)];
@@ -36,6 +36,13 @@ function whyNotShared({ state: asked, health }: Recipe, { state, workload, sourc
   if (server && !canOverlap(server)) return `cannot let two versions use a ${SERVER_NAMES[server]} store: take it out`;
   if (server && state?.overlap === false) return 'contradicts overlap = false: take one of them out';
   return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
+}
+
+/** Whether `shared_writers` is all that the service lacks for replicas and canaries. */
+export function lacksSharedWriters(plan: Plan): boolean {
+  const { isFencedByLogin, sharesFiles } = traitsOf(plan.state);
+  const hasSqlite = plan.state?.stores.some(({ kind }) => kind === 'sqlite');
+  return isFencedByLogin && !sharesFiles && !hasSqlite && writersOfFiles(plan)?.canShare === true;
 }
 
 /** What `status` says about a plan's stores in the root. Only a rehearsed program has the choice. */

@@ -1,6 +1,6 @@
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
-import { type RefusedCell, refusedCell } from '../combinations/cells.ts';
+import { refusedCell } from '../combinations/cells.ts';
 import { PLACES, placesOfDrivers, placesOfPlan } from '../combinations/places.ts';
 import { faultAt } from '../configuration/document.ts';
 import type { ConfigFault } from '../configuration/fault.ts';
@@ -8,6 +8,7 @@ import type { Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import { traitsOf } from '../model/traits.ts';
 import { podContractOf } from '../plan/managers/kubernetes.ts';
+import { lacksSharedWriters } from '../plan/shared-writers.ts';
 import type { PolicyDocument } from './policy.ts';
 
 /**
@@ -21,8 +22,8 @@ export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
  * `null`, only the candidate's own plan is checked.
  */
 export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1): Outcome<ShareKind> {
-  const not = (code: Code, why: string, cell?: RefusedCell) =>
-    refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, cell && { remedy: cell.wayOut }));
+  const not = (code: Code, why: string, remedy?: string) =>
+    refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, remedy === undefined ? {} : { remedy }));
   if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
   const { route, state } = plan;
   if (plan.rollout.strategy === 'stop-then-start') {
@@ -30,14 +31,18 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
   }
   if (route === null) return not('rollout-needs-route', 'it has no [route] whose traffic could be shared');
   const byProxy = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
-  if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy);
+  if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy.wayOut);
   const cell = refusedCell('rollout', placesOfPlan(plan));
-  if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell);
-  if (traitsOf(state).sharesFiles) {
-    const reason = `${plan.target} cannot have stages: shared_writers lets two versions share files only for a moment.`;
-    return refused(refusal('rollout-one-writer', reason, { remedy: 'Name a policy without [rollout].' }));
+  if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell.wayOut);
+  if (lacksSharedWriters(plan)) {
+    const remedy = 'If two versions may write them at once, set shared_writers = true in [state] of the binding.';
+    return not('rollout-one-writer', 'only one version at a time may write the files beside its database', remedy);
   }
-  const hasOneWriter = state !== null && !traitsOf(state).mayOverlap;
+  const hasOneWriter = state !== null && !traitsOf(state).allowsManyWriters;
+  if (hasOneWriter && traitsOf(state).sharesFiles) {
+    const why = 'shared_writers allows them only for files beside PostgreSQL, and not for SQLite';
+    return not('rollout-one-writer', why, 'Name a policy without [rollout].');
+  }
   if (hasOneWriter && state.fence === 'sessions-ended') {
     const reason = `${plan.target} cannot have stages: only one build at a time may use its database.`;
     return refused(refusal('rollout-one-writer', reason, { remedy: 'Set overlap = true in [state] of the binding.' }));

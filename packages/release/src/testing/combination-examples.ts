@@ -228,6 +228,21 @@ export const PAIR_EXAMPLES: Readonly<Partial<Record<`${Feature} ${TargetPlace}`,
   'compose cluster': { binding: { ...PROJECT.binding, workload: undefined } },
   'static cluster': site({ user: undefined }),
   'static region': { ...site(), binding: { ...site().binding, route: { listen: { port: 8080 } } } },
+  'shared-writers replicas': {
+    recipe: {
+      ...FEATURE_EXAMPLES.postgres?.recipe,
+      state: {
+        store: [
+          { id: 'db', kind: 'postgres' },
+          { id: 'uploads', kind: 'files', path: 'uploads' },
+        ],
+      },
+    },
+    binding: {
+      ...FEATURE_EXAMPLES.postgres?.binding,
+      state: { root: '/srv/web', postgres: { secret: 'postgres' }, shared_writers: true },
+    },
+  },
   'static agent': SITE_ELSEWHERE,
   'static windows': SITE_ELSEWHERE,
   'process-probe compose': {},

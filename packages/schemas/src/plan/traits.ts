@@ -19,6 +19,8 @@ export interface StateTraits {
   readonly mayOverlap: boolean;
   /** That holds for the stores in the root too. Only the exit of every process ends a build's writes there. */
   readonly sharesFiles: boolean;
+  /** Any number of processes may write for any time, as replicas and canaries do. No store in the root is SQLite. */
+  readonly allowsManyWriters: boolean;
   /** Every release is rehearsed as a migration, which compares the database before and after, even without a step. */
   readonly comparesEveryRelease: boolean;
   /** A deployment takes a backup even if that comparison finds no change. */
@@ -35,12 +37,14 @@ type MaybeState = StateContract | null | undefined;
 export function traitsOf(state: MaybeState): StateTraits {
   const [postgres, server] = [state?.postgres, state?.postgres ?? state?.mysql];
   const [shared, project] = [state?.sharedWriters, state?.project];
+  const isRootShared = (state?.stores ?? []).every(({ kind }) => kind === 'files' && shared !== undefined);
   return {
     hasServer: server !== undefined,
     hasFiles: Boolean(state && (server === undefined || state.stores.length > 0)),
     isFencedByLogin: postgres !== undefined,
     mayOverlap: postgres?.overlap === true || shared !== undefined,
     sharesFiles: shared !== undefined,
+    allowsManyWriters: postgres?.overlap === true && isRootShared,
     comparesEveryRelease: (server ?? shared ?? project) !== undefined,
     backsUpEveryRelease: (server ?? shared)?.backupOnDeploy === true || project !== undefined,
     keepsUnchanged: project !== undefined,

@@ -1,7 +1,7 @@
 import type { Judged, Violation } from './judged.ts';
 
 /** I1: no process of a target is alive or starts while a restore swaps its stores, and every swap finishes. */
-export function exchangedAlone({ world, ended }: Judged): readonly Violation[] {
+export function exchangedAlone({ world, ended }: Pick<Judged, 'world' | 'ended'>): readonly Violation[] {
   const living = new Set<string>();
   const torn = new Set<string>();
   const found: Violation[] = [];

@@ -16,7 +16,8 @@ const sharing = (shared: SimulatedSharing, more: Partial<TargetShape> = {}) => (
 const COMMAND = { releaseCommand: true, changes: 'compatible' } as const;
 const BREAKING = { releaseCommand: true, changes: 'breaking' } as const;
 const WORKER = { worker: 'restart-process' } as const;
-const withUploads = (postgres: NonNullable<TargetShape['postgres']>) => sharing({}, { stores: 2, postgres });
+const withUploads = (postgres: NonNullable<TargetShape['postgres']>) =>
+  sharing({ hasUploads: true }, { stores: 2, postgres });
 
 /** `plain`: the revision whose plan lacks the setting. */
 const replacing = (first: Behaviour, second: Behaviour, shape: TargetShape, plain = 0): Scenario => ({
@@ -58,6 +59,7 @@ const COURSES: Readonly<Record<string, readonly [Scenario, string, boolean]>> = 
   'a return to a plan without the setting': [replacing('good', 'says-failed', SHARING, 1), 'rolled-back', false],
   'a return to a plan with the setting': [replacing('good', 'says-failed', SHARING, 2), 'rolled-back', false],
   'a death that leaves a child': [diesOnce('forks-a-writer', SHARING), 'admitted', false],
+  'a death that leaves a child among uploads': [diesOnce('forks-a-writer', withUploads({})), 'admitted', false],
   'a restart': [ordering('restart', sharing({}, WORKER)), 'admitted', true],
   'a restart outside WAL mode': [ordering('restart', sharing({ hasJournal: true })), 'admitted', false],
   'PostgreSQL with uploads': [upgrading(withUploads(COMMAND)), 'admitted', true],

@@ -1,10 +1,13 @@
+import { traitsOf } from '@idunn/release';
 import { fencedMigration } from '../../records/migration.ts';
-import type { Deployable } from '../../records/replica.ts';
+import { type Deployable, launchOf } from '../../records/replica.ts';
+import { scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { awaitLease, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { prepareLease } from '../candidate/launch.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { isAdmittedServing, mayOverlap, runsBeforeGrant, sharesFiles } from '../checks/strategy.ts';
+import { stopProcess } from '../recovery/clearing.ts';
 import { persist } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { bestEffort, type Fallible, type Steps } from '../steps/steps.ts';
@@ -24,18 +27,23 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
   // Another fleet's programs may still have roles, which only a move without overlap locks.
   if ((yield* awaitLease(at))?.takenOver === true) yield persist(tx.state, { stopsFirst: true });
   // The children of a dead process may still hold locks that the new one needs.
-  for (const { document, plan: digest } of incumbentsOf(e)) {
-    if (isGone(e, document.activation)) yield* lockOut(e, planOf(e, digest), document.activation, at.untilMs);
+  for (const dead of incumbentsOf(e).filter(({ document }) => isGone(e, document.activation))) {
+    const old = planOf(e, dead.plan);
+    if (sharesFiles(old)) yield* stopProcess(e, launchOf(dead), old, { graceMs: old.deadlines.relinquishMs });
+    yield* lockOut(e, old, dead.document.activation, at.untilMs);
   }
 }
 
 /**
- * Files are shared only with one incumbent that serves. Nothing can lock out the children of a dead one, which may
- * hold a database's lock, so they are stopped first.
+ * Files are shared only with one incumbent that serves. Otherwise the handover stops what is left, and holds requests.
+ * But that handover also locks every role, so it is ruled out while other replicas or a canary may be serving.
  */
 function mayShareFiles({ tx, e, plan }: CandidateContext): boolean {
   if (!sharesFiles(plan)) return true;
-  return isAdmittedServing(e) && tx.request.kind !== 'continuity';
+  const isAutomatic = tx.request.kind === 'continuity';
+  const mayOthersServe = scaleOf(e.target).highest > 1 || (isAutomatic && e.target.queue.length > 0);
+  if (mayOthersServe && traitsOf(plan.state).allowsManyWriters) return true;
+  return isAdmittedServing(e) && !isAutomatic;
 }
 
 /** `idunn restart` has no rehearsal, so it asks here whether a second process can use the live files (I10). */

@@ -52,12 +52,12 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
 }
 
 /** Continuity's restart may retry indefinitely. This wait has a deadline, so that it does not block the queue. */
-function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
+export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
   if (other === null) return;
   const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs)) {
-    const remedy = 'idunn incidents shows what it waits on; run idunn restart again when that has ended.';
+    const remedy = `idunn incidents shows what it waits on; run idunn ${tx.request.kind} again when that has ended.`;
     yield fail({ ...refusal('phase-deadline', `${other} is already restarting the service.`), remedy });
   }
   const what = `${other}, which restarts the service already`;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent, refusal } from '@idunn/kernel';
+import { withoutLease } from '../../model/replica-plan.ts';
 import { replicaOf } from '../../records/replica.ts';
 import type { StateOf } from '../../records/transaction.ts';
 import { CANDIDATE, INCUMBENT, laterBy, NEW, NOW, OLD, TARGET, transaction } from '../../testing/samples.ts';
@@ -81,4 +82,12 @@ test('a displaced replica is stopped and withdrawn when its requests have ended,
   assert.deepEqual(follow(draining, { target, now: laterBy(OLD.plan.drainMs) }).asked, cleared);
   const rollingBack = { target: { ...target, retained: [INCUMBENT.release] }, now: laterBy(OLD.plan.drainMs) };
   assert.deepEqual(follow(draining, rollingBack).asked, cleared.toSpliced(2, 1), 'a rollback needs its Expected');
+});
+
+test('I1: the exit of the parent is not enough for a further replica that shares files', () => {
+  const state = { ...(NEW.plan.state ?? assert.fail()), sharedWriters: {} };
+  const plans = { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: withoutLease({ ...NEW.plan, state }) };
+  const after = (kind: string) =>
+    follow(aborting({ gone: false }), { plans }, { 'end-process': { kind } }).decision.kind;
+  assert.deepEqual([after('parent-gone'), after('gone')], ['wait', 'persist']);
 });

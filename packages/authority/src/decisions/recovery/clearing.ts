@@ -1,5 +1,6 @@
-import type { Plan } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
+import { usedState } from '../../model/replica-plan.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';
 import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import { type Deployable, type Launch, launchOf, type Replica } from '../../records/replica.ts';
@@ -7,7 +8,7 @@ import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
-import { endsFirst, isFencedByServer, runsBeforeGrant, sharesFiles, standsAlone } from '../checks/strategy.ts';
+import { endsFirst, isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { keptAfterAbort } from '../handover/kept.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
@@ -125,7 +126,7 @@ export function* stopProcess(
   const effect = { kind: 'end-process', activation: launch.id, handle: handleOf(e, launch), graceMs, ...kept } as const;
   const answered = yield* ask(e, effect);
   const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
-  if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree && !sharesFiles(plan))) return;
+  if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree && !traitsOf(usedState(plan)).sharesFiles)) return;
   // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
   // mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;

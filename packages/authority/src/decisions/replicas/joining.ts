@@ -5,6 +5,8 @@ import type { Deployable } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { withCandidate } from '../checks/retention.ts';
+import { sharesFiles } from '../checks/strategy.ts';
+import { awaitOtherRestart } from '../operator/restarting.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
@@ -68,6 +70,8 @@ export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: num
   if (admitted === null) return yield fail(refusal('nothing-to-scale', `${tx.target} has no live release.`));
   const why = whyNotReplicated(planOf(e, admitted.plan), count);
   if (why !== null) yield fail(refusal('replicas-unsupported', `${tx.target} cannot have ${count} replicas: ${why}.`));
+  // The restart of a lone replica may have begun without overlap, and would lock a new one out of the database.
+  if (sharesFiles(planOf(e, admitted.plan)) && scaleOf(e.target).highest === 1) yield* awaitOtherRestart(tx, e);
   return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
 }
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { absent } from '@idunn/kernel';
-import { alive, evidence, NEW, TARGET } from '../../testing/samples.ts';
+import type { Plan } from '@idunn/release';
+import { alive, evidence, NEW, OLD, TARGET } from '../../testing/samples.ts';
 import { old, step, warming } from '../testing/before-fence.ts';
 import { RECORD, recordIn, rolling } from '../testing/rollout.ts';
 
@@ -40,4 +41,16 @@ test('a candidate that drops a schema which its dependents still speak gets no s
     return recordIn(step({ ...e, plans: Object.fromEntries(changed) }, moving)).shareOf;
   };
   assert.deepEqual([kindWith(offering('v2')), kindWith(offering('v2', 'v1'))], ['none', 'reads']);
+});
+
+test('a deployment that allows overlap skips the stages only if it runs the same program', () => {
+  function isSkipped(changes: Partial<Plan>): boolean {
+    const state = { ...(OLD.plan.state ?? assert.fail()), sharedWriters: {} };
+    const plans = { [OLD.subject.plan]: OLD.plan, [NEW.subject.plan]: { ...OLD.plan, state, ...changes } };
+    const decision = step({ ...rolling(null), plans });
+    return decision.kind === 'persist' && decision.staging === 'skipped';
+  }
+  assert.equal(isSkipped({}), true);
+  assert.equal(isSkipped({ source: { ...OLD.plan.source, commit: 'f'.repeat(40) } }), false);
+  assert.equal(isSkipped({ launch: { ...OLD.plan.launch, environment: { MODE: { literal: 'new' } } } }), false);
 });

@@ -1,5 +1,5 @@
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type NamedPolicy, type Plan, type RolloutPolicy, shareOf } from '@idunn/release';
+import { canonicalJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type NamedPolicy, type Plan, type RolloutPolicy, shareOf, traitsOf } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -25,6 +25,10 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
     const entered = [{ phase: at.phase, note: 'no stages: there is no live version to compare with' }];
     yield persist(tx.state, { staging: 'skipped', entered });
   }
+  if (onlyAllowsOverlap(at, admitted)) {
+    const entered = [{ phase: at.phase, note: 'no stages: the version is the same, and may overlap from now on' }];
+    yield persist(tx.state, { staging: 'skipped', entered });
+  }
   const kind = policy.kind === 'seen' ? shareFor(at, admitted, canShare) : ok('none' as const);
   if (!kind.ok) return yield fail(kind.refusal);
   const checked = passChecks(at, kind.value).next();
@@ -38,26 +42,46 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   yield { ...first(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value), ...checked.value };
 }
 
+/**
+ * Stages need a live version that allows overlap. The deployment that only brings that setting can have none, and
+ * starts nothing new that they could judge.
+ */
+function onlyAllowsOverlap({ e, plan }: RolloutContext, incumbent: Deployable): boolean {
+  const old = planOf(e, incumbent.plan);
+  return runsBeforeGrant(plan) && !runsBeforeGrant(old) && programOf(plan) === programOf(old);
+}
+
+/** The code that a plan runs, and how it starts. The build's digest would differ after a mere rebuild. */
+const programOf = ({ source, prebuilt, launch }: Plan): string =>
+  canonicalJson([source.commit, source.authorization?.build ?? null, prebuilt ?? null, launch]);
+
 /** Planning already checked this, but the policy may have gained stages since. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
   const { tx, e, plan } = at;
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);
   if (!kind.ok) return kind;
-  if (runsBeforeGrant(plan) && at.phase !== 'warming') return refused(cannotOverlap(at));
+  if (runsBeforeGrant(plan) && at.phase !== 'warming') return refused(cannotOverlap(at, incumbent));
   if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
 }
 
-function cannotOverlap({ tx: { target, migration } }: RolloutContext): Refusal {
+function cannotOverlap({ tx, e, subject }: RolloutContext, incumbent: Deployable): Refusal {
+  const { target, migration } = tx;
   const breaks = migration?.database?.breaksOld ?? [];
   const because =
     breaks.length > 0
       ? `the old build would break (${breaks.join('; ')})`
       : migration?.from !== migration?.to
         ? 'it changes the name of the schema'
-        : 'the build that serves does not allow overlap';
+        : (migration?.database?.unshared ?? 'the build that serves does not allow overlap');
   const reason = `${target} has stages, but this deployment must stop the old build first: ${because}.`;
-  const remedy = 'Make a change that the old build survives, or deploy this one under a policy without [rollout].';
+  const old = planOf(e, incumbent.plan);
+  const lacksSetting = traitsOf(old.state).isFencedByLogin && !runsBeforeGrant(old);
+  const advice =
+    lacksSetting && subject.revision !== incumbent.revision
+      ? `Apply the binding to the live version first, with idunn up ${target} --ref ${incumbent.revision}`
+      : 'Make a change that the old build survives';
+  const remedy = `${advice}, or deploy this one under a policy without [rollout].`;
   return refusal('rollout-cannot-overlap', reason, { remedy });
 }
 

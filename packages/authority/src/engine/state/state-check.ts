@@ -4,6 +4,7 @@ import { hadState, isDelivered, markingOf, whyOtherState, whyStateGone } from '.
 import { asksForNewState, isAboutToStart } from '../../decisions/state/steps.ts';
 import type { Effect } from '../../decisions/steps/effects.ts';
 import type { CommonEvidence, StateEvidence } from '../../decisions/steps/evidence.ts';
+import { targetOf } from '../../model/replica-name.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import type { LeasePort, StateSight } from '../../ports/lease-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -37,7 +38,8 @@ export class StateCheck implements StateQuestions {
 
   async before(target: string, effect: CheckedEffect): Promise<Refusal | null> {
     const state = await this.#usedBy(target, effect);
-    return state === null ? null : refusalOf(state, await this.look(target, state, effect.kind));
+    // Only the first replica's record knows which state the service has.
+    return state === null ? null : refusalOf(state, await this.look(targetOf(target), state, effect.kind));
   }
 
   async whyNot(target: string, state: StateContract | null): Promise<Refusal | null> {

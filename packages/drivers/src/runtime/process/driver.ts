@@ -87,7 +87,7 @@ export function createProcessSupervisor(
   const deaths = new DeathWatch(from, timers, options.repairMs ?? REPAIR_MS, mounted);
   const rehearsals = rehearsal === undefined ? null : new Rehearsals({ options, machine, ports }, rehearsal);
   const tickets = new TicketCache(roots.runtime);
-  const { settleState, closeState, ...users } = stateUsers(options, (id) => tickets.of(id), find, launches);
+  const { startOnState, closeState, ...users } = stateUsers(options, (id) => tickets.of(id), find, launches);
   /** The exits of this daemon's children, kept until each is retired. */
   const exits = new Map<string, Promise<Exit>>();
   /** Activations that are being stopped. No new process may join them. */
@@ -162,14 +162,14 @@ export function createProcessSupervisor(
       const { activation } = request.activation;
       const exit = Promise.withResolvers<Exit>();
       if (!exits.has(activation)) exits.set(activation, exit.promise);
-      const settled = await settleState(request);
-      if (!settled.ok) return settled;
-      if (request.launch.manager !== undefined) return (await managed()).start(request, request.launch.manager);
       const onExit = (code: number | null, signal: string | null): void => {
         exit.resolve({ code, signal });
         deaths.look(activation);
       };
-      return startProgram(request, { options, machine, files: filesOf(activation), digests, onExit });
+      return startOnState(request, async () => {
+        if (request.launch.manager !== undefined) return (await managed()).start(request, request.launch.manager);
+        return startProgram(request, { options, machine, files: filesOf(activation), digests, onExit });
+      });
     },
     find,
     async isParentGone(target, activation) {

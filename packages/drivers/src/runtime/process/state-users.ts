@@ -11,9 +11,9 @@ import type { Ticket } from './ticket.ts';
 interface StateUsers extends Pick<SeparateUsers, 'openState' | 'runsAs'> {
   /**
    * Sets the state's permissions so that no program can write before its grant, even to files that the operator put
-   * there (I1).
+   * there (I1). Then it calls `start`.
    */
-  readonly settleState: (request: StartRequest) => Promise<Outcome<'settled'>>;
+  readonly startOnState: <T>(request: StartRequest, start: () => Promise<Outcome<T>>) => Promise<Outcome<T>>;
   /** Revokes access to the state. If that fails, it happens before the next start. */
   readonly closeState: (activation: string) => Promise<void>;
 }
@@ -26,6 +26,8 @@ export function stateUsers(
   launches: Pick<Launches, 'all'>,
 ): StateUsers {
   const states = lease === undefined ? null : new StateAccess(lease);
+  /** These launches have been given their files, and may have no process yet. */
+  const starting = new Set<StartRequest>();
 
   function userOf(activation: string): StateUser | null {
     const { runs, state } = ticketOf(activation) ?? {};
@@ -34,7 +36,9 @@ export function stateUsers(
 
   /** Whether another launch of the target may run, and write to the files without the lease. */
   async function isSharedBeside(ended: string): Promise<boolean> {
-    const [all, target] = [await launches.all(), ticketOf(ended)?.target];
+    const target = ticketOf(ended)?.target;
+    if (starting.values().some((one) => one.target === target && traitsOf(one.state).sharesFiles)) return true;
+    const all = await launches.all();
     if (all.kind !== 'seen') return traitsOf(ticketOf(ended)?.state).sharesFiles;
     for (const { activation, ...one } of all.value) {
       if (one.target !== target || activation === ended || !traitsOf(ticketOf(activation)?.state).sharesFiles) continue;
@@ -43,15 +47,25 @@ export function stateUsers(
     return false;
   }
 
+  async function settleState(request: StartRequest): Promise<Outcome<'settled'>> {
+    const { launch, state, target } = request;
+    const { activation } = request.activation;
+    const runs = await runsAs(request, processFiles(roots.runtime, activation));
+    if (runs === null || state === null || states === null) return ok('settled');
+    const lives = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
+    const users = launch.identity?.users.map(({ uid }) => uid);
+    return states.settle({ activation, state, runs }, lives, users);
+  }
+
   return {
-    async settleState(request) {
-      const { launch, state, target } = request;
-      const { activation } = request.activation;
-      const runs = await runsAs(request, processFiles(roots.runtime, activation));
-      if (runs === null || state === null || states === null) return ok('settled');
-      const lives = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
-      const users = launch.identity?.users.map(({ uid }) => uid);
-      return states.settle({ activation, state, runs }, lives, users);
+    async startOnState(request, start) {
+      starting.add(request);
+      try {
+        const settled = await settleState(request);
+        return settled.ok ? await start() : settled;
+      } finally {
+        starting.delete(request);
+      }
     },
     async closeState(activation) {
       const user = userOf(activation);
