@@ -1,5 +1,5 @@
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type Plan, whyNotReplicated } from '@idunn/release';
+import { lacksSharedWriters, type Plan, whyNotReplicated } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -52,10 +52,14 @@ export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, p
     ? 'old and new replicas share a route, whose name and protocols would change'
     : whyNotReplicated(plan, Math.max(count, highest));
   if (why === null) return null;
-  const remedy =
+  const fewer =
     admitted === null
       ? 'Set another number of replicas in the binding.'
       : `Run idunn scale ${tx.target} 1, then this command again.`;
+  const needsLine = tx.request.kind === 'up' && !isOtherRoute && lacksSharedWriters(plan);
+  const remedy = needsLine
+    ? 'Set shared_writers = true in [state] of the binding, if they may share the files.'
+    : fewer;
   return refusal('replicas-in-the-way', `${tx.target} has ${Math.max(count, highest)} replicas, and ${why}.`, {
     remedy,
   });

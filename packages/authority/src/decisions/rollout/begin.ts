@@ -48,12 +48,19 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
  */
 function onlyAllowsOverlap({ e, plan }: RolloutContext, incumbent: Deployable): boolean {
   const old = planOf(e, incumbent.plan);
-  return runsBeforeGrant(plan) && !runsBeforeGrant(old) && programOf(plan) === programOf(old);
+  return runsBeforeGrant(plan) && !runsBeforeGrant(old) && withoutOverlap(plan) === withoutOverlap(old);
 }
 
-/** The code that a plan runs, and how it starts. The build's digest would differ after a mere rebuild. */
-const programOf = ({ source, prebuilt, launch }: Plan): string =>
-  canonicalJson([source.commit, source.authorization?.build ?? null, prebuilt ?? null, launch]);
+/** A plan without what that setting changes. Shared files need one user, so the users may change too. */
+const withoutOverlap = (plan: Plan): string =>
+  canonicalJson({
+    ...plan,
+    source: { ...plan.source, selection: null },
+    launch: { ...plan.launch, identity: null },
+    state: [plan.state?.root ?? null, plan.state?.stateId ?? null],
+    bindingDigest: null,
+    filesFrom: null,
+  });
 
 /** Planning already checked this, but the policy may have gained stages since. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
@@ -65,7 +72,7 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
 }
 
-function cannotOverlap({ tx, e, subject }: RolloutContext, incumbent: Deployable): Refusal {
+function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusal {
   const { target, migration } = tx;
   const breaks = migration?.database?.breaksOld ?? [];
   const because =
@@ -76,11 +83,12 @@ function cannotOverlap({ tx, e, subject }: RolloutContext, incumbent: Deployable
         : (migration?.database?.unshared ?? 'the build that serves does not allow overlap');
   const reason = `${target} has stages, but this deployment must stop the old build first: ${because}.`;
   const old = planOf(e, incumbent.plan);
-  const lacksSetting = traitsOf(old.state).isFencedByLogin && !runsBeforeGrant(old);
-  const advice =
-    lacksSetting && subject.revision !== incumbent.revision
-      ? `Apply the binding to the live version first, with idunn up ${target} --ref ${incumbent.revision}`
-      : 'Make a change that the old build survives';
+  const { isFencedByLogin, hasFiles } = traitsOf(old.state);
+  const setting = hasFiles ? 'shared_writers' : 'overlap';
+  const lacksSetting = isFencedByLogin && !runsBeforeGrant(old);
+  const advice = lacksSetting
+    ? `First deploy ${setting} = true and no other change, with idunn up ${target} --ref ${incumbent.revision}`
+    : 'Make a change that the old build survives';
   const remedy = `${advice}, or deploy this one under a policy without [rollout].`;
   return refusal('rollout-cannot-overlap', reason, { remedy });
 }

@@ -37,7 +37,7 @@ export function stateUsers(
   /** Whether another launch of the target may run, and write to the files without the lease. */
   async function isSharedBeside(ended: string): Promise<boolean> {
     const target = ticketOf(ended)?.target;
-    if (starting.values().some((one) => one.target === target && traitsOf(one.state).sharesFiles)) return true;
+    if ([...starting].some((one) => one.target === target && traitsOf(one.state).sharesFiles)) return true;
     const all = await launches.all();
     if (all.kind !== 'seen') return traitsOf(ticketOf(ended)?.state).sharesFiles;
     for (const { activation, ...one } of all.value) {
