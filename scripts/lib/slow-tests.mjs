@@ -10,7 +10,8 @@ const pathsOf = (names) =>
 /** Below `packages/simulator`. CI always runs these, because any change to a decision can break them. */
 export const NARROW_SWEEPS = pathsOf({
   src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
-    restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded`,
+    restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded
+    restored-elsewhere`,
   'src/data-version': 'data-version with-code',
   'src/overlap': 'uploads',
   'src/projects': 'projects',

@@ -45,6 +45,7 @@ import { composeNotify, type Notify } from './notify/compose.ts';
 import { checkSecrets } from './notify/notifiers.ts';
 import { observerKeeper } from './observer/deployer.ts';
 import { selfConnection, withConnection } from './observer/self-connection.ts';
+import { openBucketKnowledge, withBootWait, withMarkers } from './offsite/marker-ports.ts';
 import { pageRoutes } from './page/routes.ts';
 import { composePolling } from './polling/compose.ts';
 import { previewSlot } from './previews/slot.ts';
@@ -105,7 +106,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   });
   const rehearsed = new Rehearsed(context.machine.clock);
   const policies = new Policies(context);
-  const freeze = await stops(context, () => bindings.missing);
+  const bucket = await openBucketKnowledge(context);
+  const freeze = withBootWait(await stops(context, () => bindings.missing), bucket.watch, context);
   const sleep = composeSleep(context, drivers, freeze, () => engine);
   const watching: DaemonWatches = composeWatching(
     context,
@@ -119,7 +121,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     rehearsed,
     (activation) => self.hold(activation),
     { freeze, sleep: sleep.port, watch: withRemediesOf(() => sampler, watching.port) },
-    region.home,
+    withMarkers(region.home, bucket.watch, context),
     policies,
     () => notify.hasListeners(),
     createRemoval(context, { ...drivers, people: () => page }),
@@ -151,7 +153,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   });
   const tried = triedCommits(context.store, engine);
   const notify: Notify = await composeNotify(context, drivers, engine, tried);
-  const backups = composeBackups(context, drivers, engine, sleep);
+  const backups = composeBackups(context, drivers, engine, sleep, bucket);
   const bindings: BindingWatch = new BindingWatch(context, engine);
   const ending = endingParts({ context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>
@@ -250,7 +252,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     async start() {
       const begunMs = context.machine.clock.monotonicMs();
       // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
-      await region.inTurn(() => region.open());
+      await Promise.all([region.inTurn(() => region.open()), bucket.watch.start()]);
       await drivers.hosts.local.resumeTraffic();
       await backups.trials.load();
       await watching.load();
@@ -291,6 +293,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       moves.stop();
       keeper.stop();
       forge.stop();
+      bucket.watch.stop();
       await sleep.stop();
       await previews.stop();
       await notify.stop();

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { reasonShape } from './command.ts';
+import { name, reasonShape } from './command.ts';
 import { instant } from './common.ts';
 import { bucketCredentials } from './region.ts';
 
@@ -65,6 +65,39 @@ export const offsiteRestore = z.object({
   ),
 });
 
+/** What the loss of a service's machine would cost now. The entry of an app covers its parts. */
+export const possibleLoss = z.object({
+  kind: z.enum(['since', 'everything', 'unknown']),
+  /** With `since`: the bucket holds every write from before this time. */
+  since: instant.nullable(),
+  /** With the other kinds: why. */
+  reason: z.string().nullable(),
+});
+
+/** `file` is the decrypted backup of another fleet, and `source` its folder in the bucket. */
+export const importServiceRequest = z.strictObject({
+  service: name,
+  file: z.string().startsWith('/').max(4_096),
+  source: z.string().max(512),
+});
+
+export const importedService = z.object({
+  schema: z.literal('idunn.imported-service/v1'),
+  /** The app's parts and the app, each with the version that served last. */
+  targets: z.array(
+    z.object({
+      target: z.string(),
+      served: z.object({ commit: z.string(), ref: z.string(), wasUp: z.boolean() }).nullable(),
+    }),
+  ),
+  needsDocker: z.boolean(),
+  /** Sentences about the ports and directories that had to change. */
+  changes: z.array(z.string()),
+});
+
+export type PossibleLoss = z.infer<typeof possibleLoss>;
+export type ImportServiceRequest = z.infer<typeof importServiceRequest>;
+export type ImportedService = z.infer<typeof importedService>;
 export type OffsiteInitRequest = z.infer<typeof offsiteInitRequest>;
 export type StoredBackup = z.infer<typeof storedBackup>;
 export type Offsite = z.infer<typeof offsite>;
@@ -77,6 +110,14 @@ export interface NamedBucket {
   readonly credentials: 'instance-role' | { readonly text: string };
   readonly caFile?: string;
 }
+
+/** Where the bucket has one service. */
+export type FoundService = { readonly source: string; readonly backups: readonly StoredBackup[] } & (
+  | /** It is of this fleet. `backups` has one for each service with data, except those in `lacking`. */
+  { readonly kind: 'own'; readonly lacking: readonly string[] }
+  /** `fleet` is the other fleet's backup. `hosts` are the machines that may have run the service since. */
+  | { readonly kind: 'foreign'; readonly fleet: StoredBackup; readonly hosts: readonly string[] }
+);
 
 /** The recovery plan for one target on a new machine. */
 export interface TargetRecovery {

@@ -1,7 +1,14 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';
-import type { NamedBucket, OffsiteFetched, StoredBackup, TargetRecovery } from './offsite.ts';
+import type {
+  FoundService,
+  ImportedService,
+  NamedBucket,
+  OffsiteFetched,
+  StoredBackup,
+  TargetRecovery,
+} from './offsite.ts';
 
 /** `build` is `null` for a daemon that does not report its build and whose files have been replaced. */
 const idunnVersion = z.object({ version: z.string().max(64), build: z.string().max(64).nullable() });
@@ -176,9 +183,31 @@ export interface MaintenanceOrders {
   };
   /** Decrypts a target's backup for a recovery, replacing the previous one. Returns the file's path. */
   fetchForRecovery: {
-    ask: { readonly bucket: NamedBucket; readonly keys: readonly string[]; readonly backup: StoredBackup };
+    ask: {
+      readonly bucket: NamedBucket;
+      readonly keys: readonly string[];
+      readonly backup: StoredBackup;
+      /** The one service that is restored. Its files stay until `endService`. */
+      readonly service?: string;
+    };
     answer: string;
   };
   /** Deletes the decrypted backup. If the recovery is complete, also deletes the plan. */
   endRecovery: { ask: { readonly isDone: boolean }; answer: null };
+  /** Tells the old machine, through the bucket, that these services now belong to this one. */
+  markRestored: {
+    ask: Readonly<{ bucket: NamedBucket; source: string; targets: readonly string[]; isWholeFleet: boolean }>;
+    answer: null;
+  };
+  findService: {
+    ask: Readonly<{ bucket: NamedBucket; service: string; source: string | null; skip: readonly string[] }>;
+    answer: FoundService;
+  };
+  /** What is left to do for the services that the daemon has imported. */
+  planService: {
+    ask: Pick<ImportedService, 'targets'> & Pick<FoundService, 'backups'>;
+    answer: readonly TargetRecovery[];
+  };
+  /** Like `endRecovery`, for one service. */
+  endService: { ask: Readonly<{ service: string; isDone: boolean }>; answer: null };
 }

@@ -5,6 +5,7 @@ import { fault, incarnationKey, instant, refusal, rollout, waitNote } from './co
 import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
 import { machineAnswer, targetMachine } from './machine.ts';
+import { possibleLoss } from './offsite.ts';
 import { projectStatus } from './project-status.ts';
 import { regionAnswer } from './region.ts';
 import { staged } from './rollout.ts';
@@ -223,6 +224,8 @@ export const targetStatus = z.object({
   ),
   /** The last trial of the newest backup. */
   backupTrial: z.exactOptional(backupTrial),
+  /** Absent without data, for a preview, and in a region. */
+  possibleLoss: z.exactOptional(possibleLoss),
   /** The watch of the latest deployment. Omitted for a static site. */
   watch: z.exactOptional(deploymentWatch),
   /** Set if the binding has `compose.follow_tags`. */

@@ -46,6 +46,7 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   { page: 'docs/guides/translate-compose.md', begins: 'docker compose', because: 'it needs a running Compose project' },
   { page: 'docs/guides/compose-move.md', begins: 'idunn down', because: 'the proof compose-life does the same' },
   { page: 'docs/guides/machines.md', begins: 'idunn machine add', because: 'the proof grow does the same' },
+  { page: 'docs/guides/lost-machine.md', begins: 'idunn offsite restore', because: 'the proof grow does the same' },
   { page: 'docs/guides/aws.md', begins: 'idunn setup', because: 'it needs AWS' },
   { page: 'docs/guides/aws.md', begins: 'address=', because: 'it needs AWS' },
   { page: 'docs/contributing/testing.md', begins: 'npm run cluster', because: 'it runs until it is interrupted' },

@@ -312,6 +312,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${daemon}/records-tool/recover.ts`, rule: 'write', because: 'keeps the plan of a restore from a bucket' },
   { path: `${daemon}/offsite/bucket.ts`, rule: 'write', because: 'writes a fetched backup' },
   { path: `${daemon}/offsite/folders.ts`, rule: 'write', because: 'keeps the names of the folders in the bucket' },
+  { path: `${daemon}/offsite/import-service.ts`, rule: 'write', because: 'copies an app’s files from a backup' },
   { path: `${daemon}/offsite/local.ts`, rule: 'write', because: 'removes old backups of the fleet' },
   { path: `${drivers}/build/git/bundle.ts`, rule: 'write', because: 'writes the bundle of a local origin' },
   { path: `${cli}/edge/from-bundle.ts`, rule: 'write', because: 'makes a lost origin again' },

@@ -1,4 +1,4 @@
-import type { Digest, Outcome } from '@idunn/kernel';
+import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { NeighbourRelease } from '../model/graph-evidence.ts';
 import type { JobProgress } from '../records/jobs.ts';
 
@@ -28,8 +28,11 @@ export type HomeStanding =
   | { readonly kind: 'here'; readonly stamp: number; readonly schemas?: StateSchemas }
   /** The claim names this boot, and the service is about to arrive or to leave. Only `arrive` may start it. */
   | { readonly kind: 'moving'; readonly stamp: number; readonly schemas?: StateSchemas }
-  /** `machine: null`: no machine holds the claim. */
-  | { readonly kind: 'elsewhere'; readonly machine: string | null }
+  /**
+   * `machine: null`: no machine holds the claim. `restored`: the service is in no region, and an operator has restored
+   * it there from a backup. It can then only be stopped here, and this refusal answers everything else.
+   */
+  | { readonly kind: 'elsewhere'; readonly machine: string | null; readonly restored?: Refusal }
   /** The target has a claim, or may have one, that this boot has not read (I10). */
   | { readonly kind: 'unknown'; readonly because: string };
 

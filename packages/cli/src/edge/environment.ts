@@ -24,6 +24,8 @@ export interface RemoteCaller {
   /** The fleet's directory here. `null` if there is no fleet yet, and none is named. */
   readonly fleet: string | null;
   readonly workTree?: WorkTree;
+  /** What the laptop has read for the command, and no command line may show. */
+  readonly secrets?: string | undefined;
 }
 
 /** Everything that the command touches besides files and the daemon. Tests supply their own. */

@@ -92,6 +92,7 @@ async function prepare(
   const status = await client.status();
   if (!status.ok) return failed(status);
   const view = status.value.targets.find((one) => one.target === target);
+  if (view?.away && !isInRegion) return left('not-started', view.away.reason);
   if (view?.health === 'healthy') return left('serving', 'It served already, and was left alone.');
   if (view?.admitted || view?.down) return left('not-started', 'It was deployed here already, and was left alone.');
   if (repository !== null && !(await exists(repository.path))) {

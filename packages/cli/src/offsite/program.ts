@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { collect } from '../program/arguments.ts';
+import { collect, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { type Finish, reason } from '../program/options.ts';
 
@@ -53,12 +53,14 @@ export function offsiteCommands(idunn: Command, environment: Environment, finish
       finish(await offsiteFetch(environment, name, command.optsWithGlobals()));
     });
   withAccess(
-    offsite.command('restore').description('on a new machine: bring back the fleet, its data and its services'),
+    offsite.command('restore').description('after a machine is lost: bring back one service, or the whole fleet'),
   )
     .requiredOption('--key <file>', KEY)
+    .option('--service <service>', 'only this app with its added servers; other apps there stay', targetName)
+    .option('--on <machine>', 'where it goes: USER@SERVER, or for a lost agent’s service a machine of the fleet')
     .option('--source <folder>', 'which fleet or machine, where the bucket holds several')
     .option('--skip <backup>', 'take the backup before this one, as when it is damaged; may be repeated', collect)
-    .option('--yes', 'do not ask whether the old machine has stopped')
+    .option('--yes', 'confirm that the old machine has stopped, and ask nothing')
     .option('--confirm <name>', 'the fleet’s id, to replace records and keys that are here')
     .option('--socket-directory <directory>', 'where a new PostgreSQL server has its socket (default: /run/postgresql)')
     .option('--no-setup', 'start the daemon in the background, without the users and the unit of idunn setup')

@@ -1,8 +1,10 @@
-import type { DeepReadonly, FleetRecovery, Offsite, OffsiteFetched, OffsiteRestore } from '@idunn/client';
+import type { DeepReadonly, FleetRecovery, Offsite, OffsiteFetched, OffsiteRestore, StoredBackup } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
+import type { Context } from '../context.ts';
+import { EXIT } from '../exit.ts';
 import { LACKS_LOGINS } from '../fleet/render-backup.ts';
-import { bytes, dateTimeOf, plural } from '../render/format.ts';
-import { printable } from '../render/print.ts';
+import { ago, bytes, dateTimeOf, plural } from '../render/format.ts';
+import { printable, printJson, printLines } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
@@ -99,7 +101,28 @@ export function renderRecovered({ restored, source }: FleetRecovery, style: Styl
   ];
 }
 
-export function renderRestore({ targets }: DeepReadonly<OffsiteRestore>, style: Style): string[] {
+/** `backups` are newest first. The names of an app's parts begin with its own, and the oldest of their data counts. */
+export function lossWarning(service: string, backups: readonly StoredBackup[], nowMs: number): string {
+  const own = backups.filter(({ subject }) => `${subject}-`.startsWith(`${service}-`));
+  const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));
+  const [at] = newest.map(({ uploadedAt, takenAt }) => uploadedAt ?? takenAt).toSorted();
+  const which = at === undefined ? 'its last backup' : `its backup of ${dateTimeOf(at)} (${ago(at, nowMs)})`;
+  return `This starts ${service} from ${which}, without what was written later.`;
+}
+
+/** Prints the last answer of a restore, and returns its exit code. */
+export function printRestore(
+  { environment, json, style }: Context,
+  source: string,
+  targets: OffsiteRestore['targets'],
+): number {
+  const answer: OffsiteRestore = { schema: 'idunn.offsite-restore/v1', source, targets };
+  if (json) printJson(environment, answer);
+  else printLines(environment.out, renderRestore(answer, style));
+  return targets.some(({ outcome }) => outcome === 'failed') ? EXIT.failed : EXIT.done;
+}
+
+function renderRestore({ targets }: DeepReadonly<OffsiteRestore>, style: Style): string[] {
   const words = {
     serving: style.good('serves'),
     'not-started': style.note('not started'),

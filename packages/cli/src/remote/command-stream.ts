@@ -20,6 +20,8 @@ export interface CommandStart {
   readonly grants?: true;
   /** Only for `init`. */
   readonly workTree?: WorkTreeContent;
+  /** Only for `offsite restore`. */
+  readonly secrets?: string | undefined;
 }
 
 export type CommandMessage =

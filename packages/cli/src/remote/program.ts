@@ -6,7 +6,7 @@ import type { Environment } from '../edge/environment.ts';
 import { accessName, targetName } from '../program/arguments.ts';
 import type { Finish } from '../program/options.ts';
 import { HOST_FORM, hostOf, type SshHost, withoutSudo } from './host.ts';
-import { isFleetless, needsLinux, notRemote, runsOnServer, worksRemotely } from './reach.ts';
+import { isFleetless, needsLinux, notRemote, restoresRemotely, runsOnServer, worksRemotely } from './reach.ts';
 import { HOST_SETTING, rememberedServer } from './remembered.ts';
 
 function hostName(text: string): SshHost {
@@ -38,10 +38,13 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
     const decline = (refusal: RefusalAnswer): never => endWith(refuse(environment, options.json ?? false, refusal));
     if (environment.caller !== undefined) {
-      if (!runsOnServer(command, given)) idunn.error(`error: idunn ${command} does not run through the bridge`);
+      if (!runsOnServer(command, given) && !restoresRemotely(command, given))
+        idunn.error(`error: idunn ${command} does not run through the bridge`);
       return void idunn.setOptionValue('fleet', environment.caller.fleet ?? undefined);
     }
     if (command === 'bridge') return;
+    // The server that the repository remembers is the lost one.
+    if (restoresRemotely(command, given) && hostOf(action.opts<{ on?: string }>().on ?? '') !== null) return;
     const [named, fleet] = [variable('IDUNN_HOST'), options.fleet ?? variable('IDUNN_FLEET')];
     // A fleet that is named without a server is one of this machine.
     const isDecided = (options.host ?? named ?? fleet) !== null || isTenant(environment) || isFleetless(command, given);

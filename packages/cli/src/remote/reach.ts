@@ -40,6 +40,10 @@ export const isFleetless = (command: string, options: readonly string[]): boolea
 export const runsOnServer = (command: string, options: readonly string[]): boolean =>
   ON_SERVER.has(command) && !isFleetless(command, options);
 
+/** These forms read their keys here, and then run themselves on the server. */
+export const restoresRemotely = (command: string, options: readonly string[]): boolean =>
+  command === 'offsite restore' && (options.includes('service') || options.includes('on'));
+
 /** The options that work remotely, for commands whose other options name files on the server. */
 const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
   backup: ['list', 'reason', 'to', 'verify', 'try'],
@@ -64,7 +68,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
 
 /** Whether a command, with the names of the options that it was given, runs here and uses the server's API. */
 export const worksRemotely = (command: string, options: readonly string[]): boolean =>
-  REMOTE.has(command) &&
+  (REMOTE.has(command) || restoresRemotely(command, options)) &&
   options.every(
     (option) => /^(?:ifGeneration|ifState|verbose)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true),
   );

@@ -11,6 +11,7 @@ const displayOf = ({ terminal, columns, rows }: TextOutput): Omit<TextOutput, 'w
 
 interface ServerCommand extends Pick<RemoteCaller, 'grant'> {
   readonly workTree?: WorkTree;
+  readonly secrets?: string;
   readonly onceReached?: () => Promise<void>;
 }
 
@@ -44,11 +45,12 @@ async function converse(
   environment: Environment,
   stream: Duplex,
   idunn: string,
-  { workTree, grant }: ServerCommand,
+  { workTree, grant, secrets }: ServerCommand,
 ): Promise<number | null> {
   sendMessage(stream, {
     argv: environment.argv,
     idunn,
+    secrets,
     out: displayOf(environment.out),
     err: displayOf(environment.err),
     variables: Object.fromEntries(DISPLAY_VARIABLES.map((name) => [name, environment.variable(name)])),

@@ -37,7 +37,13 @@ export async function serveCommand(environment: Environment, fleet: string | nul
     err: output('err'),
     variable: (name) => (DISPLAY_VARIABLES.includes(name) ? start.variables[name] : environment.variable(name)),
     ask: async (question) => (await request('ask', question)) ?? null,
-    caller: { idunn: start.idunn, fleet, ...(workTree && { workTree }), ...(start.grants && { grant }) },
+    caller: {
+      idunn: start.idunn,
+      fleet,
+      secrets: start.secrets,
+      ...(workTree && { workTree }),
+      ...(start.grants && { grant }),
+    },
   };
   const code = await environment.runCommand(remote).catch((error: unknown) => {
     remote.err.write(`${error instanceof Error ? error.stack : String(error)}\n`);

@@ -11,7 +11,7 @@ import { fit, table, widthOf } from '../render/table.ts';
 import { isWindowWait } from '../rollouts/render.ts';
 import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
 import { containerLines, unprotectedLines } from './render-containers.ts';
-import { lastHourLines, serverLines, writeLines } from './target-notes.ts';
+import { lastHourLines, lossLines, serverLines, writeLines } from './target-notes.ts';
 
 export interface BriefOptions {
   /** The target that was asked for by name. */
@@ -31,7 +31,11 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   const { machines = [], ...rest } = status;
   const hasMachineAway = machines.some(({ state }) => state !== 'attached');
   return [
-    ...serviceLines(targets, options, (one) => [...containerLines(one, nowMs, style), ...unprotectedLines(one, style)]),
+    ...serviceLines(targets, options, (one) => [
+      ...containerLines(one, nowMs, style),
+      ...unprotectedLines(one, style),
+      ...lossLines(one, nowMs, style),
+    ]),
     ...(named === undefined
       ? []
       : targets

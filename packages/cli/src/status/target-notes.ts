@@ -1,7 +1,7 @@
 import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
 import { fileWritersText, writersText } from '@idunn/client/database-words';
 import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
-import { ago, bytes, duration, plural, short } from '../render/format.ts';
+import { ago, bytes, dateTimeOf, duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 
@@ -76,6 +76,16 @@ export function tagLines({ target, followedTags }: TargetStatus, nowMs: number, 
 export function dataLines({ data }: TargetStatus, style: Style): string[] {
   if (data?.advice === undefined) return [];
   return [`${style.note('data:')} ${printable(data.advice.reason)}`, `  ${printable(data.advice.remedy)}`];
+}
+
+/** The line of an app covers its parts. */
+export function lossLines({ possibleLoss: loss, partOf }: TargetStatus, nowMs: number, style: Style): string[] {
+  if (loss === undefined || partOf !== undefined) return [];
+  const what =
+    loss.since === null
+      ? `${style.note(loss.kind)} (${printable(loss.reason ?? '')})`
+      : `what was written since ${dateTimeOf(loss.since)} (${ago(loss.since, nowMs)})`;
+  return [`could be lost: ${what}`];
 }
 
 export const hasTrialProblem = ({ backupTrial: last }: TargetStatus): boolean =>

@@ -42,5 +42,6 @@ export function backupRoutes(
   );
   serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
   serve('initOffsite', {}, async ({ body }) => offsite?.init(body) ?? NOT_CONFIGURED);
+  serve('importService', {}, async ({ body, by }) => offsite?.importService(body, await by()) ?? NOT_CONFIGURED);
   serve('backUpOffsite', {}, async ({ by, signal }) => offsite?.backUp(await by(), signal) ?? NOT_CONFIGURED);
 }

@@ -17,6 +17,8 @@ import type {
   DossierAnswer,
   ExportedBuild,
   FleetAnswer,
+  ImportedService,
+  ImportServiceRequest,
   Incidents,
   KeyAnswer,
   Keys,
@@ -26,6 +28,7 @@ import type {
   OpenedBackup,
   PlanAnswer,
   PlannedPolicy,
+  PossibleLoss,
   PostgresCheck,
   Releases,
   RootAllowed,
@@ -86,6 +89,9 @@ export interface BackupParts {
 }
 
 export interface OffsiteParts {
+  isRestoredElsewhere(target: string): boolean;
+  possibleLoss(target: string): PossibleLoss | undefined;
+  importService(request: ImportServiceRequest, by: Requester): Promise<Outcome<ImportedService>>;
   list(): Promise<Outcome<Offsite>>;
   init(request: OffsiteInitRequest): Promise<Outcome<Offsite>>;
   backUp(by: Requester, signal: AbortSignal): Promise<Outcome<Offsite>>;

@@ -30,10 +30,12 @@ export function forwardRequests(server: FastifyInstance, { region }: ApiParts): 
 
 /** Refuses unless this machine is the service's home. Other machines have its binding, but not its data. */
 export async function atHome(
-  { engine }: Pick<ApiParts, 'engine'>,
+  { engine, offsite }: Pick<ApiParts, 'engine' | 'offsite'>,
   target: string,
   known: Outcome<'known'>,
 ): Promise<Outcome<'known'>> {
+  // Such a service has left its old data here.
+  if (offsite?.isRestoredElsewhere(target)) return known;
   const away = known.ok ? (await engine.target(target))?.away : undefined;
   return away?.code === 'service-elsewhere' ? refused(away) : known;
 }

@@ -91,6 +91,8 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const poll = parts.polling?.statusOf(view.target);
       const followedTags = parts.tags?.statusOf(view.target, view.transaction ? undefined : view.admitted?.incarnation);
       const backupTrial = parts.backups.trialOf(view.target);
+      const hasData = view.away === undefined && (view.admitted ?? view.down) !== undefined;
+      const possibleLoss = hasData && parts.offsite?.possibleLoss(view.target);
       const project = projects.get(view.target);
       const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
@@ -101,6 +103,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
         ...(symptom && { symptom }),
         ...(watch && { watch }),
         ...(backupTrial && { backupTrial }),
+        ...(possibleLoss && { possibleLoss }),
         ...(maintenance && { maintenance }),
         ...(poll && { poll }),
         ...(followedTags && { followedTags }),

@@ -11,6 +11,7 @@ import type { Drivers } from '../drivers.ts';
 import { serversOn } from '../machines/servers.ts';
 import { composeOffsite } from '../offsite/compose.ts';
 import { localBackup } from '../offsite/local.ts';
+import type { BucketKnowledge } from '../offsite/marker-ports.ts';
 import { fileKeyPath, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
 import type { DaemonSleep } from '../sleep/compose.ts';
@@ -28,6 +29,7 @@ export function composeBackups(
   drivers: Drivers,
   engine: EngineApi,
   { whileAwake }: Pick<DaemonSleep, 'whileAwake'>,
+  bucket: BucketKnowledge,
 ): {
   readonly parts: BackupParts;
   readonly scheduler: BackupScheduler;
@@ -55,7 +57,7 @@ export function composeBackups(
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
     await keeper.pruneSnapshots(target, settings);
   };
-  const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, keeper, look, prune }, engine);
+  const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
   const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
   const trialContext = {
     context,
@@ -76,7 +78,8 @@ export function composeBackups(
     keeper: {
       settingsOf,
       isSilent: (machine) => keeper.isSilent(machine),
-      servedPlan: (target) => keeper.servedPlan(target),
+      // New backups of a service that was restored elsewhere would only displace its last good ones.
+      servedPlan: async (target) => (bucket.watch.markerOf(target) ? null : keeper.servedPlan(target)),
       scheduled: (target, settings) => keeper.scheduled(target, settings),
       take,
       prune: (target, settings, newest) => prune(target, newest, settings),

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fleet } from '@idunn/release';
 import { whyOnlyWithApp } from '../backups/with-parts.ts';
+import { storedAs } from '../offsite/layout.ts';
+import { possibleLoss } from '../offsite/possible-loss.ts';
 import { isCovered, lacksOf } from '../offsite/settings.ts';
 import { recoveryOf } from '../records-tool/recover.ts';
 import { appStatus, snapshotParts } from './apps.ts';
@@ -77,4 +79,26 @@ test('in a recovery, a service waits for the stores that it may write to', () =>
   };
   // Another app with a store of its own in that server goes on. One with only a login there waits.
   assert.deepEqual([beside({}), beside({ state: undefined })], [[], ['shop']]);
+});
+
+test('the possible loss is by the oldest upload that a restore would need', () => {
+  const fleet = fleetWith({});
+  const dayOf = (target: string, ...uploads: readonly string[]): string | undefined => {
+    const objects = uploads.map((one) => `f/m/${one.replace(' ', '_2026-01-')}T03-00-00.000Z_manual.tar.gz.age`);
+    const loss = possibleLoss(
+      fleet,
+      target,
+      objects.flatMap((one) => storedAs(one, 1) ?? []),
+    );
+    return loss?.since?.slice(8, 10) ?? loss?.kind;
+  };
+  const others = ['shop-api 09', 'main.fleet 09'];
+  assert.equal(dayOf('shop', 'shop 05', 'shop-redis 05', ...others), '05');
+  assert.equal(dayOf('shop', 'shop 05', 'shop-redis 06', 'shop-redis 04', ...others), '04');
+  assert.equal(dayOf('shop', 'shop 05', ...others), 'everything');
+  assert.equal(dayOf('shop-postgres', 'shop 05', 'main.fleet 02'), '02');
+  assert.equal(dayOf('shop-postgres', 'shop 05'), 'everything');
+  assert.equal(possibleLoss(fleet, 'shop', undefined)?.kind, 'unknown');
+  const { offsite: _, ...without } = fleet;
+  assert.equal(possibleLoss(without, 'shop', undefined)?.kind, 'everything');
 });

@@ -11,9 +11,10 @@ import { withSection } from '../region/section.ts';
 import { bucketSettings, metadataOf } from '../region/settings.ts';
 import { encrypterFor } from './age.ts';
 import { digestOfStream, OffsiteBucket } from './bucket.ts';
-import { ownFolders } from './folders.ts';
+import { allOwnSources, ownFolders } from './folders.ts';
 import { isOfFleet, toUpload } from './layout.ts';
-import type { LocalBackup, LocalBackups } from './local.ts';
+import type { LocalBackup } from './local.ts';
+import { appliesTo, type StoredMarker } from './markers.ts';
 import { type UploadRound, uploadRound } from './round.ts';
 import { fileKeyPath, lacksOf, NOT_CONFIGURED } from './settings.ts';
 
@@ -27,6 +28,25 @@ export async function upload(
     isOfFleet(backup) || replaceFile(fileKeyPath(context.directories.state, backup.subject), `${object} ${fileKey}`);
   const work = (bucket: OffsiteBucket) => uploadRound({ ...round, bucket, settings, folders, uploaded });
   return OffsiteBucket.use(bucketSettings(context, settings), work, round.signal);
+}
+
+export async function ownMarkers(context: DaemonContext, signal: AbortSignal): Promise<Outcome<StoredMarker[]>> {
+  const { id, offsite } = context.fleet.last.fleet;
+  if (offsite === undefined) return NOT_CONFIGURED;
+  const folders = await ownFolders(context.directories.state, id);
+  const sources = await allOwnSources(context.directories.state, folders);
+  const all = await OffsiteBucket.use(bucketSettings(context, offsite), (one) => one.markers(folders.fleet), signal);
+  return all.ok ? ok(all.value.filter((marker) => appliesTo(marker, sources))) : all;
+}
+
+export async function removeMarkers(
+  context: DaemonContext,
+  markers: readonly StoredMarker[],
+  signal: AbortSignal,
+): Promise<Outcome<unknown>> {
+  const { offsite } = context.fleet.last.fleet;
+  if (offsite === undefined) return NOT_CONFIGURED;
+  return OffsiteBucket.use(bucketSettings(context, offsite), (bucket) => bucket.unmark(markers), signal);
 }
 
 /** Fetches and decrypts the bucket's copy of a backup, and compares it with the file that was tried. */
@@ -53,14 +73,13 @@ export async function compare(
   }
 }
 
-export async function list(context: DaemonContext, local: LocalBackups): Promise<Outcome<Offsite>> {
+export async function list(context: DaemonContext, backups: readonly LocalBackup[]): Promise<Outcome<Offsite>> {
   const { fleet } = context.fleet.last;
   if (fleet.offsite === undefined) return NOT_CONFIGURED;
   const { bucket, recipients, schedule, keepDays } = fleet.offsite;
   const folders = await ownFolders(context.directories.state, fleet.id);
   const stored = await OffsiteBucket.use(bucketSettings(context, fleet.offsite), (one) => one.list(folders.fleet));
   if (!stored.ok) return stored;
-  const { backups } = await local.list();
   const nowMs = context.machine.clock.wallMs();
   const nextMs = nextTime(schedule, nowMs);
   return ok({

@@ -12,6 +12,7 @@ import { type BucketSettings, createBucket, type S3Bucket } from '@idunn/replica
 import { decrypted, encrypted, encrypterFor, isWrongKey } from './age.ts';
 import { newestFirst, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
+import { markerAt, markerObject, markersIn, type RestoreMarker, type StoredMarker } from './markers.ts';
 
 /** The timeout for one page of a listing. */
 const DEADLINE_MS = 30_000;
@@ -130,6 +131,21 @@ export class OffsiteBucket {
       if (transfer.isBroken) return refused(refusal('bucket-unreachable', `${object} broke off: ${messageOf(error)}.`));
       return failed(`${object} does not decrypt: ${messageOf(error)}.`);
     }
+  }
+
+  /** The markers in one fleet's folder, or in all. */
+  async markers(fleet?: string): Promise<Outcome<readonly StoredMarker[]>> {
+    const listed = await this.#bucket.objects(fleet === undefined ? '' : markersIn(fleet));
+    return listed.ok ? ok(listed.value.flatMap(({ key, modifiedMs }) => markerAt(key, modifiedMs) ?? [])) : listed;
+  }
+
+  mark(marker: RestoreMarker): Promise<Outcome<unknown>> {
+    const content = `While this object exists, ${marker.from} does not run ${marker.target}.\n`;
+    return this.#bucket.upload(markerObject(marker), Readable.from([Buffer.from(content)]));
+  }
+
+  async unmark(markers: readonly RestoreMarker[]): Promise<Outcome<unknown>> {
+    return markers.length === 0 ? ok(null) : this.#bucket.remove(markers.map(markerObject));
   }
 
   remove(backups: readonly StoredBackup[]): Promise<Outcome<unknown>> {

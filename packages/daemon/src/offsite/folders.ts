@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { link, readFile, rm, writeFile } from 'node:fs/promises';
+import { link, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { syncToDisk } from '@idunn/kernel';
@@ -25,6 +25,12 @@ export async function ownFolders(state: string, id: string, identify = machineId
   const file = fileOf(parts.find((part) => existsSync(fileOf(part))) ?? parts[0]);
   const machine = await folderIn(file, host.replaceAll(/[^\w-]/g, '') || 'machine');
   return { fleet, source: `${fleet}/${machine}` };
+}
+
+/** Every folder that this disk has had. A lost machine may return as a snapshot on other hardware. */
+export async function allOwnSources(state: string, { fleet }: Folders): Promise<string[]> {
+  const files = (await readdir(state)).filter((name) => name.startsWith('.offsite-machine-'));
+  return Promise.all(files.map(async (name) => `${fleet}/${(await readFile(join(state, name), 'utf8')).trim()}`));
 }
 
 async function folderIn(file: string, stem: string): Promise<string> {

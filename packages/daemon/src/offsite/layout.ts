@@ -11,6 +11,9 @@ const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\
 
 export const objectOf = (source: string, name: string): string => `${source}/${name}.age`;
 
+/** The fleet's folder in `FLEET/MACHINE`. */
+export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
+
 /** `null` for an object that is no backup. Idunn leaves those alone. `uploadedMs` is by the store's clock, or 0. */
 export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
   const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
@@ -34,7 +37,7 @@ export const upTo = <T extends Dated>(nowMs: number, backups: readonly T[]): T[]
   backups.filter(({ takenAt }) => Date.parse(takenAt) <= nowMs);
 
 /** A backup is no newer than its upload, whatever its name says. */
-const madeAt = ({ takenAt, uploadedAt }: StoredBackup): string => uploadedAt ?? takenAt;
+export const madeAt = ({ takenAt, uploadedAt }: StoredBackup): string => uploadedAt ?? takenAt;
 
 const lastMadeFirst = (stored: readonly StoredBackup[]): StoredBackup[] =>
   newestFirst(stored).toSorted((a, b) => Date.parse(madeAt(b)) - Date.parse(madeAt(a)));
@@ -107,7 +110,7 @@ interface Span {
 const spansOf = (stored: readonly StoredBackup[]): readonly Span[] =>
   [...Map.groupBy(lastMadeFirst(stored), ({ source }) => source)].map(([source, all]) => ({
     source,
-    fleet: source.slice(0, source.indexOf('/')),
+    fleet: fleetOf(source),
     first: all.map(madeAt).at(-1) ?? '',
     last: all.map(madeAt)[0] ?? '',
   }));

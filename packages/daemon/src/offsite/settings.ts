@@ -20,8 +20,10 @@ export function isCovered(fleet: Fleet, target: string): boolean {
   const binding = fleet.bindings.get(target)?.binding;
   if (fleet.offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
   if (backupOfServer(binding) === 'store' || binding.preview_of !== undefined) return false;
-  const { state } = snapshotTaker(fleet, target) ?? binding;
-  return machineOfFiles(binding) === MACHINE || state?.backup_schedule !== undefined;
+  const taker = snapshotTaker(fleet, target) ?? binding;
+  // A Redis that no app's backup takes along has a schedule of its own.
+  const isScheduled = taker.state?.backup_schedule !== undefined || backupOfServer(taker) === 'snapshot';
+  return machineOfFiles(binding) === MACHINE || isScheduled;
 }
 
 /** A repository on this machine, which would be lost with it. */

@@ -3,7 +3,7 @@ import type { StoredBackup } from '@idunn/client';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { nextTime, type OffsiteSettings } from '@idunn/release';
 import type { Folders } from './folders.ts';
-import { isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
+import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
 import type { UploadRound } from './round.ts';
 import { NOT_CONFIGURED } from './settings.ts';
@@ -27,6 +27,8 @@ export interface UploaderDeps {
     settings: OffsiteSettings,
     round: Pick<UploadRound, 'local' | 'nowMs' | 'saw' | 'signal'>,
   ) => Promise<Outcome<unknown>>;
+  /** Called after each listing, with the backups that a restore of this machine would choose from. */
+  readonly listed?: (backups: readonly StoredBackup[]) => void;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
@@ -170,6 +172,7 @@ export class OffsiteUploader {
     const saw = (stored: readonly StoredBackup[]): void => {
       if (followed !== this.#followed) return;
       this.#stored = new Set(stored.map(({ name }) => name));
+      this.#deps.listed?.(backupsFor(stored, source));
       const other = secondMachine(stored, source);
       // Another machine counts as stopped once it has missed a scheduled backup.
       const nextMs = other && nextTime(settings.schedule, Date.parse(other.last));

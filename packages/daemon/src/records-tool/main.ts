@@ -32,6 +32,10 @@ const WORK: { readonly [K in Kind]: Work<K> } = {
   recover: async (context, ask) => (await import('./recover.ts')).recoverFleet(context, ask),
   fetchForRecovery: async (context, ask) => (await import('./recover.ts')).fetchForRecovery(context, ask),
   endRecovery: async (context, ask) => (await import('./recover.ts')).endRecovery(context, ask),
+  markRestored: async (context, ask) => (await import('./recover-service.ts')).markRestored(context, ask),
+  findService: async (context, ask) => (await import('./recover-service.ts')).findService(context, ask),
+  planService: async (context, ask) => (await import('./recover-service.ts')).planService(context, ask),
+  endService: async (context, ask) => (await import('./recover-service.ts')).endService(context, ask),
 };
 
 interface Orders<K extends Kind> {

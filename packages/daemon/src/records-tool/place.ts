@@ -80,7 +80,7 @@ export async function exchange(
 const recordsLast = (names: readonly string[]): readonly string[] =>
   names.toSorted((a, b) => Number(a === RECORDS) - Number(b === RECORDS));
 
-async function syncTree(path: string): Promise<void> {
+export async function syncTree(path: string): Promise<void> {
   const status = lstatSync(path);
   if (status.isDirectory()) for (const name of await readdir(path)) await syncTree(join(path, name));
   if (!status.isSymbolicLink()) await syncToDisk(path);

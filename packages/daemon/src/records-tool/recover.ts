@@ -10,11 +10,12 @@ import { type Binding, isFromGit, parseImageName, serverStoreOf } from '@idunn/r
 import { parseCredentials } from '@idunn/replication/s3';
 import { restoreFleet } from '../backups/fleet-restore.ts';
 import { RECORDS } from '../context.ts';
-import { backupOfServer, serverOfStore, snapshotTaker, storesIn, storesInReach } from '../fleet/apps.ts';
+import { backupOfServer, serverOfStore, storesIn, storesInReach } from '../fleet/apps.ts';
 import { type FleetReading, openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';
 import { OffsiteBucket } from '../offsite/bucket.ts';
 import { chooseSource } from '../offsite/layout.ts';
+import { backupToRestore } from '../offsite/possible-loss.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import { listRecords } from '../records.ts';
 import { metadataOf } from '../region/settings.ts';
@@ -22,12 +23,13 @@ import { builtLast } from '../verify/dossier.ts';
 import type { MaintenanceContext } from './context.ts';
 
 /** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
-const workOf = ({ directory }: MaintenanceContext): string => join(directory, '.offsite-restore');
+export const workOf = ({ directory }: MaintenanceContext, service?: string): string =>
+  join(directory, service === undefined ? '.offsite-restore' : `.offsite-restore-${service}`);
 
 const decryptedOf = (context: MaintenanceContext): string => join(workOf(context), 'backup.tar.gz');
 
 type Ask = MaintenanceOrders['recover']['ask'];
-type Served = Record<string, { readonly commit: string; readonly ref?: string; readonly wasUp: boolean }>;
+export type Served = Record<string, { readonly commit: string; readonly ref?: string; readonly wasUp: boolean }>;
 
 /** The facts saved by a recovery's first run. Each run rereads the bindings, which an operator may have fixed. */
 interface Begun extends Omit<FleetRecovery, 'targets'> {
@@ -46,7 +48,7 @@ export async function recoverFleet(context: MaintenanceContext, ask: Ask): Promi
   return ok({ source, restored, targets });
 }
 
-const without = (skip: readonly string[], backups: readonly StoredBackup[]): StoredBackup[] =>
+export const without = (skip: readonly string[], backups: readonly StoredBackup[]): StoredBackup[] =>
   backups.filter(({ name }) => !skip.includes(name));
 
 async function begin(
@@ -88,10 +90,12 @@ function offeringOlder(why: Refusal, { name }: StoredBackup): Outcome<never> {
 
 export async function fetchForRecovery(
   context: MaintenanceContext,
-  { bucket: named, keys, backup }: MaintenanceOrders['fetchForRecovery']['ask'],
+  { bucket: named, keys, backup, service }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
-  await mkdir(workOf(context), { recursive: true, mode: 0o700 });
-  const file = decryptedOf(context);
+  await mkdir(workOf(context, service), { recursive: true, mode: 0o700 });
+  const file = service === undefined ? decryptedOf(context) : join(workOf(context, service), backup.name);
+  // A file has its name only once it is whole, and the daemon may be reading it for an earlier run.
+  if (service !== undefined && existsSync(file)) return ok(file);
   await rm(file, { force: true });
   const fetched = await withBucket(context, named, (bucket) => bucket.download(backup, keys, file));
   return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
@@ -110,7 +114,7 @@ async function hasRecords({ directory, account }: MaintenanceContext): Promise<b
   return opened.ok && existsSync(join(opened.value.last.fleet.directories.state, RECORDS));
 }
 
-async function withBucket<T>(
+export async function withBucket<T>(
   context: MaintenanceContext,
   { credentials: given, ...named }: NamedBucket,
   work: (bucket: OffsiteBucket) => Promise<Outcome<T>>,
@@ -120,7 +124,7 @@ async function withBucket<T>(
   return OffsiteBucket.use({ ...named, credentials: credentials.value, ...metadataOf({ machine: context }) }, work);
 }
 
-async function readServed(store: RecordStore, served: Served): Promise<void> {
+export async function readServed(store: RecordStore, served: Served): Promise<void> {
   for (const { target, down } of await listRecords(store, 'target', null)) {
     const last = await builtLast(store, target);
     const source = last?.plan.source;
@@ -151,10 +155,7 @@ export function recoveryOf(
   // No backup would fill a database server without stores. Started empty, it would let its apps start too (I15).
   const server = kind === 'store' && storesIn(fleet, target).length === 0 ? null : kind;
   const databaseIn = serverOfStore(binding);
-  const own = server === 'store' ? [] : backups.filter(({ subject }) => subject === target);
-  // A queue that is newer than its app's data lacks the jobs whose results that data lacks too.
-  const ofApp = backups.find(({ subject }) => subject === snapshotTaker(fleet, target)?.target);
-  const backup = own.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? own.at(-1) ?? null;
+  const backup = backupToRestore(fleet, target, backups);
   const root = binding?.state?.root;
   const origin = binding === undefined ? null : localOrigin(binding);
   const bundle = bundleOf(fleet.directories.state, target);

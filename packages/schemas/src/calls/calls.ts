@@ -194,6 +194,7 @@ const backups = {
   }),
   getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', 'offsite'),
   initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', 'offsiteInitRequest', 'offsite'),
+  importService: post('/v1/offsite/imports', 'Add an app of another fleet', 'importServiceRequest', 'importedService'),
   backUpOffsite: post('/v1/offsite/backups', 'Back up and upload everything', 'offsiteBackupRequest', 'offsite'),
 };
 

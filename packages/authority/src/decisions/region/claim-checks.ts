@@ -17,7 +17,7 @@ import { type Decision, type Wait, wait } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
-import { isRegional, whyNotClaimed, whyNotHome } from './home.ts';
+import { isRegional, whyNotClaimed, whyNotHome, whyRestoredElsewhere } from './home.ts';
 
 /**
  * Before its fence, a transaction continues only at the service's home (R1). Returns `null` if it may continue. It
@@ -47,6 +47,7 @@ function whyBlocked(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null)
   const current = onDuty(e.target);
   const runsRegional = current !== null && isRegional(e.plans[current.plan]);
   const stops = tx.request.kind === 'down' || tx.request.kind === 'remove';
+  if (stops && whyRestoredElsewhere(e.home) !== null) return null;
   // A service that is local to this machine may have the same name as one in the region.
   if (stops && current !== null && !runsRegional) return null;
   // If this machine is in no region, a running regional service can still be stopped or replaced.

@@ -30,6 +30,9 @@ export function inheritedMigrations(home: HomeStanding | undefined): Pick<Target
   return schemas?.left.length ? { migrated: { left: schemas.left, to: schemas.current } } : {};
 }
 
+export const whyRestoredElsewhere = (home: HomeStanding | undefined): Refusal | null =>
+  (home?.kind === 'elsewhere' && home.restored) || null;
+
 export const isRegional = (plan: AnyPlan | null | undefined): boolean => plan?.region !== undefined;
 
 /**
@@ -42,7 +45,7 @@ export function whyNotHome(target: string, home: HomeStanding | undefined, regio
     case 'unclaimed':
       return null;
     case 'elsewhere':
-      return elsewhere(target, home.machine);
+      return home.restored ?? elsewhere(target, home.machine);
     case 'moving':
       return refusal('service-moving', `${target} is arriving on this machine or leaving it.`);
     case 'unknown':
@@ -57,7 +60,7 @@ export function whyNotHome(target: string, home: HomeStanding | undefined, regio
  * claim.
  */
 export function whyNotClaimed(target: string, home: HomeStanding | undefined, plan: AnyPlan | null): Refusal | null {
-  if (!isRegional(plan)) return null;
+  if (!isRegional(plan)) return whyRestoredElsewhere(home);
   if (home?.kind !== 'unclaimed') return whyNotHome(target, home, true);
   const remedy = `Run idunn restart ${target}, which claims it for this machine.`;
   return refusal('home-unknown', `No claim of ${target} is known.`, { remedy });

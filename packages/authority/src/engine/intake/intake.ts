@@ -12,7 +12,7 @@ import {
 } from '@idunn/kernel';
 import { refusedCell } from '@idunn/release';
 import { chooseRelease } from '../../decisions/checks/rollback-choice.ts';
-import { whyNotHome } from '../../decisions/region/home.ts';
+import { whyNotHome, whyRestoredElsewhere } from '../../decisions/region/home.ts';
 import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips.ts';
 import { targetOf } from '../../model/replica-name.ts';
 import { placesOf } from '../../ports/capabilities.ts';
@@ -72,7 +72,9 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
     // If the target has a current replica, its transaction makes this check instead.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
-    const away = home?.kind === 'elsewhere' ? whyNotHome(command.target, home, true) : null;
+    const restored = whyRestoredElsewhere(home);
+    if (restored !== null && !endsTarget(command)) return refused(restored);
+    const away = home?.kind === 'elsewhere' && restored === null ? whyNotHome(command.target, home, true) : null;
     if (away !== null && command.kind === 'restore' && home?.kind === 'elsewhere' && home.machine !== null) {
       return refused({ ...away, remedy: `Copy ${command.file} to ${home.machine}, and run the command there.` });
     }

@@ -2,6 +2,7 @@ import { type Digest, moment, StoreFault } from '@idunn/kernel';
 import { describeState } from '../../decisions/checks/permit.ts';
 import { beginForcedStop } from '../../decisions/life/forced-stop.ts';
 import { servedBy } from '../../decisions/life/uses.ts';
+import { whyRestoredElsewhere } from '../../decisions/region/home.ts';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { askedEntry, type Requester, requesterIn } from '../../records/requester.ts';
@@ -24,7 +25,7 @@ type StopRequest = Requester & { readonly plan: Digest };
 /**
  * Takes down targets that serve a revoked build. The build's record is the durable intent (I6). Each actor compares it
  * with its target's record in every turn, so neither a crash nor a late handover leaves the build running. A target on
- * a destroyed machine is taken down the same way.
+ * a destroyed machine is taken down the same way, and so is one that was restored elsewhere.
  */
 export class ForcedStops {
   readonly #core: LifeCore;
@@ -53,6 +54,13 @@ export class ForcedStops {
     const machine = this.#core.machines?.of(actor.target)?.evidence;
     if (machine?.standing === 'destroyed' && servedBy(held.value).length > 0) {
       return this.#begin(actor, held, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
+    }
+    if (whyRestoredElsewhere(this.#core.ports.home?.standing(actor.target)) && servedBy(held.value).length > 0) {
+      return this.#begin(actor, held, {
+        actor: 'idunn',
+        tenant: 'local',
+        reason: 'it was restored on another machine',
+      });
     }
     if (this.#registry.barred === undefined && this.#requests.size + this.#reported.size === 0) return null;
     const served = servedBy(held.value);

@@ -1,4 +1,4 @@
-import type { BackupAnswer, Backups } from '@idunn/client';
+import type { BackupAnswer, Backups, PossibleLoss } from '@idunn/client';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
 import { Section } from '../../components/form.tsx';
@@ -40,18 +40,40 @@ export function useBackups({ status, version }: TabProps, refreshKey?: string) {
 }
 
 export const LastBackup = (props: TabProps) =>
-  (props.status.lease !== null || props.status.down !== undefined) && <BackupFacts {...props} />;
+  (props.status.lease ?? props.status.down ?? props.status.possibleLoss) !== undefined && <BackupFacts {...props} />;
+
+const Loss = ({ kind, since, reason }: PossibleLoss) =>
+  since === null ? (
+    <>
+      <Tag tone="warn">{kind}</Tag> {reason}
+    </>
+  ) : (
+    <>
+      what was written since <Ago at={since} />
+    </>
+  );
 
 function BackupFacts(props: TabProps) {
-  const { target, lease, backupTrial } = props.status;
+  const { target, lease, backupTrial, possibleLoss } = props.status;
   const { listed, own, newest } = useBackups(props);
-  if (listed === null || (lease === null && own.length === 0)) return null;
+  const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} /> };
+  // An app's data may all be in its parts, and a silent machine lists no backups.
+  if (listed === null || (lease === null && own.length === 0)) {
+    return (
+      possibleLoss && (
+        <Section title="Last backup">
+          <Facts of={loss} />
+        </Section>
+      )
+    );
+  }
   const trials = [backupTrial ?? [], ...own.map(({ trial }) => trial ?? [])].flat();
   const [trial] = trials.toSorted((a, b) => b.triedAt.localeCompare(a.triedAt));
   const nextAt = listed.ok && listed.value.schedule?.nextAt;
   const facts = {
     Taken: newest ? <Ago at={newest.takenAt} /> : <Tag tone="warn">never</Tag>,
     'Off-site copy': newest && listed.ok && offsiteText(newest, listed.value),
+    ...loss,
     'Restore test': (
       <>
         <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of an older backup)'}
@@ -61,7 +83,8 @@ function BackupFacts(props: TabProps) {
   };
   return (
     <Section title="Last backup" action={<Link href={serviceLink(target, { tab: 'backups' })}>All backups</Link>}>
-      {listed.ok ? <Facts of={facts} /> : <Refusal refusal={listed.refusal} />}
+      <Facts of={listed.ok ? facts : loss} />
+      {!listed.ok && <Refusal refusal={listed.refusal} />}
     </Section>
   );
 }

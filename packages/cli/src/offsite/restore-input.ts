@@ -1,0 +1,97 @@
+// What every form of `idunn offsite restore` is given: its options, the secret key, and the way into the bucket.
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { type Answer, answered, type NamedBucket } from '@idunn/client';
+import { decline } from '@idunn/install/system';
+import { type CommonOptions, type Context, refuse } from '../context.ts';
+import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
+import { agrees } from '../render/confirm.ts';
+import { printable } from '../render/print.ts';
+import { type CredentialOptions, credentialsOf } from './bucket-access.ts';
+import { type AgeKeys, readKeyFile } from './key-file.ts';
+
+export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions {
+  readonly key: string;
+  readonly service?: string;
+  /** An ssh address, or a machine of the fleet. */
+  readonly on?: string;
+  readonly caFile?: string;
+  readonly source?: string;
+  readonly skip?: readonly string[];
+  readonly confirm?: string;
+  readonly socketDirectory?: string;
+  readonly yes?: true;
+  /** `false` with `--no-setup`. */
+  readonly setup: boolean;
+}
+
+export interface RestoreAccess extends AgeKeys {
+  readonly bucket: NamedBucket;
+}
+
+/** A laptop reads both keys, and sends them over ssh with the command. The server never stores the secret key. */
+export async function readAccess(
+  environment: Environment,
+  url: string,
+  options: OffsiteRestoreOptions,
+): Promise<Answer<RestoreAccess>> {
+  const sent = environment.caller?.secrets;
+  if (sent !== undefined) return answered(JSON.parse(sent) as RestoreAccess);
+  const keys = await readKeyFile(resolve(environment.directory, options.key));
+  if (!keys.ok) return keys;
+  const bucket = await namedBucket(environment, url, options);
+  return bucket.ok ? answered({ ...keys.value, bucket: bucket.value }) : bucket;
+}
+
+/** Returns `null` if the operator confirms that the old machine is off. Otherwise refuses with an exit code. */
+export async function confirmOff(
+  environment: Environment,
+  { yes, json = false }: OffsiteRestoreOptions,
+  question: string,
+): Promise<number | null> {
+  if (yes || (!json && (await agrees(environment, question)))) return null;
+  refuse(environment, json, {
+    code: 'words-invalid',
+    reason: 'nobody confirmed that the old machine has stopped, so nothing changed',
+    remedy: 'Switch it off: each machine would write to its own copy of the data. Then answer y, or add --yes.',
+  });
+  return EXIT.usage;
+}
+
+/**
+ * The credentials file is read here and its content copied, because on a new machine its location is often temporary.
+ */
+async function namedBucket(
+  environment: Environment,
+  url: string,
+  options: OffsiteRestoreOptions,
+): Promise<Answer<NamedBucket>> {
+  const given = await credentialsOf(environment, options, false);
+  if (!given.ok) return given;
+  const { credentials = { text: '' } } = given.value;
+  const named = {
+    url,
+    ...(options.caFile === undefined ? {} : { caFile: resolve(environment.directory, options.caFile) }),
+  };
+  if (credentials === 'instance-role' || 'text' in credentials) return answered({ ...named, credentials });
+  return readFile(credentials.file, 'utf8').then(
+    (text) => answered({ ...named, credentials: { text } }),
+    (error: NodeJS.ErrnoException) =>
+      decline('bucket-credentials-unusable', `${credentials.file} cannot be read: ${error.code}.`),
+  );
+}
+
+/** The old machine's bucket key may be revoked, or stored in a file that was lost with the machine. */
+export async function resumeUploads(
+  { client, environment }: Context,
+  { bucket, recipients }: RestoreAccess,
+): Promise<void> {
+  const request = { bucket: bucket.url, credentials: bucket.credentials, caFile: bucket.caFile ?? null };
+  const first = await client.initOffsite(request);
+  const needsKey = !first.ok && first.refusal.code === 'offsite-key-needed';
+  const resumed = needsKey ? await client.initOffsite({ ...request, recipients: [...recipients] }) : first;
+  if (resumed.ok) return;
+  const why = printable(resumed.refusal.reason);
+  environment.err.write(`New backups may not reach the bucket. ${why} Run idunn offsite init afterwards.\n`);
+}

@@ -1,0 +1,66 @@
+// Tells the engine what the bucket's markers mean: a restored service is elsewhere, and an unread bucket is a hold.
+import { type FreezePort, type HomePort, targetOf } from '@idunn/authority';
+import { digestJson, seen } from '@idunn/kernel';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
+import { type LastSeen, openLastSeen } from './last-seen.ts';
+import { BOOT_WAIT_MS, MarkerWatch } from './marker-watch.ts';
+import { hostIn, restoredElsewhere } from './markers.ts';
+
+export interface BucketKnowledge {
+  readonly lastSeen: LastSeen;
+  readonly watch: MarkerWatch;
+}
+
+export async function openBucketKnowledge(context: DaemonContext): Promise<BucketKnowledge> {
+  const lastSeen = await openLastSeen(context);
+  const watch = new MarkerWatch({
+    isConfigured: () => context.fleet.last.fleet.offsite !== undefined,
+    seen: lastSeen,
+    list: async (signal) => (await import('./actions.ts')).ownMarkers(context, signal),
+    remove: async (markers, signal) => (await import('./actions.ts')).removeMarkers(context, markers, signal),
+    clock: context.machine.clock,
+    timers: context.machine.timers,
+    log: (text) => context.log.warn({ part: 'offsite' }, text),
+  });
+  return { lastSeen, watch };
+}
+
+export const withMarkers = (home: HomePort, watch: MarkerWatch, { fleet }: DaemonContext): HomePort => ({
+  ...home,
+  standing(target) {
+    const marker = watch.markerOf(targetOf(target));
+    if (marker === undefined) return home.standing(target);
+    return { kind: 'elsewhere', machine: hostIn(marker.to), restored: restoredElsewhere(marker) };
+  },
+  subscribe(listener) {
+    home.subscribe(listener);
+    watch.onChange(() => {
+      for (const target of new Set([...fleet.last.targets, ...watch.markers.map((one) => one.target)]))
+        listener(target);
+    });
+  },
+});
+
+const NO_ANSWER = {
+  reason: 'the off-site bucket has not said yet whether it was restored elsewhere while this machine was off',
+  clearedBy: `wait for the bucket, at most ${BOOT_WAIT_MS / 60_000} minutes`,
+};
+const KEY_REVOKED = {
+  reason: 'the key of the off-site bucket was revoked while this machine was off, so it may have been replaced',
+  clearedBy: 'idunn offsite init URL with a key that works, or delete [offsite] from fleet.toml',
+};
+
+export function withBootWait(stops: FreezePort, watch: MarkerWatch, { fleet }: DaemonContext): FreezePort {
+  const waiting: FreezePort = {
+    ...stops,
+    survey: async () => (watch.waitingSinceMs === null && stops.survey ? stops.survey() : waiting),
+    async readHold(target) {
+      const sinceMs = watch.waitingSinceMs;
+      const isRegional = fleet.last.fleet.bindings.get(targetOf(target))?.binding.region !== undefined;
+      if (sinceMs === null || target === OBSERVER_TARGET || isRegional) return stops.readHold(target);
+      const why = watch.isKeyRevoked ? KEY_REVOKED : NO_ANSWER;
+      return seen({ by: 'idunn', ...why, since: new Date(sinceMs).toISOString(), record: digestJson(sinceMs) });
+    },
+  };
+  return waiting;
+}

@@ -1,0 +1,141 @@
+import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
+import type { LastSeen } from './last-seen.ts';
+import { isOfWholeFleet, markerObject, type StoredMarker } from './markers.ts';
+
+export const CHECK_EVERY_MS = 60_000;
+/** How long a daemon's start waits for the bucket, and the pause between attempts after a boot. */
+export const FIRST_ANSWER_MS = 5_000;
+/** After a boot, services wait this long for the bucket. Then they start, or its outage would be theirs too (I9). */
+export const BOOT_WAIT_MS = 120_000;
+/** A daemon that has not reached the bucket for longer may have been given up. */
+const CONNECTED_MS = 300_000;
+
+export interface MarkerWatchDeps {
+  readonly isConfigured: () => boolean;
+  readonly seen: LastSeen;
+  /** The bucket's markers that apply to this machine. */
+  readonly list: (signal: AbortSignal) => Promise<Outcome<readonly StoredMarker[]>>;
+  readonly remove: (markers: readonly StoredMarker[], signal: AbortSignal) => Promise<Outcome<unknown>>;
+  readonly clock: Pick<Clock, 'wallMs' | 'bootId'>;
+  readonly timers: Timers;
+  readonly log: (text: string) => void;
+}
+
+/** Learns from the bucket which services of this machine were restored on another. */
+export class MarkerWatch {
+  readonly #deps: MarkerWatchDeps;
+  readonly #stop = new AbortController();
+  readonly #listeners = new Set<() => void>();
+  #checking: Promise<Outcome<unknown>> | null = null;
+  /** When the last check succeeded. */
+  #answeredMs: number | null = null;
+  #waitingSinceMs: number | null = null;
+  #isKeyRevoked = false;
+  #cancelCheck: (() => void) | null = null;
+  #cancelWait: (() => void) | null = null;
+
+  constructor(deps: MarkerWatchDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it before anything may start. */
+  async start(): Promise<void> {
+    const { isConfigured, seen, clock, timers, log } = this.#deps;
+    if (!isConfigured()) return;
+    // Without an earlier boot on record, this is an upgrade or a new bucket.
+    if ((seen.read().bootId ?? clock.bootId) !== clock.bootId) {
+      this.#waitingSinceMs = clock.wallMs();
+      this.#cancelWait = timers.after(BOOT_WAIT_MS, () => {
+        if (this.#isKeyRevoked) return;
+        log('the bucket has not said whether a service was restored elsewhere; the services start');
+        void this.#accept(this.markers);
+      });
+    }
+    await within(timers, FIRST_ANSWER_MS, this.check());
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#cancelCheck?.();
+    this.#cancelWait?.();
+  }
+
+  get markers(): readonly StoredMarker[] {
+    return this.#deps.seen.read().markers ?? [];
+  }
+
+  markerOf(target: string): StoredMarker | undefined {
+    return this.markers.find((one) => one.target === target);
+  }
+
+  /** Since when starts wait for the first answer of this boot; `null` if they do not. */
+  get waitingSinceMs(): number | null {
+    return this.#deps.isConfigured() ? this.#waitingSinceMs : null;
+  }
+
+  /** The key worked before this boot, and is refused now. Operators revoke that of a lost machine. */
+  get isKeyRevoked(): boolean {
+    return this.#isKeyRevoked;
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.add(listener);
+  }
+
+  /** Reads the markers, or joins the read that is under way. From then on it does so regularly. */
+  check(): Promise<Outcome<unknown>> {
+    if (!this.#deps.isConfigured()) return Promise.resolve(ok(null));
+    this.#cancelCheck?.();
+    this.#checking ??= this.#read()
+      .catch((fault: unknown) => refused(refusal('offsite-failed', messageOf(fault))))
+      .finally(() => {
+        this.#checking = null;
+        const waitMs = this.#waitingSinceMs === null || this.#isKeyRevoked ? CHECK_EVERY_MS : FIRST_ANSWER_MS;
+        if (!this.#stop.signal.aborted) this.#cancelCheck = this.#deps.timers.after(waitMs, () => void this.check());
+      });
+    return this.#checking;
+  }
+
+  async #read(): Promise<Outcome<unknown>> {
+    const { list, remove, seen, clock, log } = this.#deps;
+    const listed = await list(this.#stop.signal);
+    if (!listed.ok) {
+      if (!['bucket-key-refused', 'bucket-access-denied'].includes(listed.refusal.code)) return listed;
+      if (this.#waitingSinceMs === null) await seen.update({ wasDenied: true });
+      else this.#isKeyRevoked = seen.read().wasDenied !== true;
+      return listed;
+    }
+    const drills = listed.value.filter((one) => this.#isOfDrill(one));
+    const newDrill = drills.find((one) => !seen.read().drills?.includes(markerObject(one)));
+    this.#answeredMs = clock.wallMs();
+    await seen.update({ drills: drills.map(markerObject), wasDenied: false });
+    await this.#accept(listed.value.filter((one) => !drills.includes(one)));
+    if (newDrill !== undefined)
+      log(`${newDrill.to} restored this fleet while this machine ran; that counts as a drill`);
+    if (drills.length > 0) await remove(drills, this.#stop.signal);
+    return listed;
+  }
+
+  /**
+   * Operators try the restore of a whole fleet beside production, which must serve on. This daemon was not lost if it
+   * has reached the bucket shortly before and after the marker was written.
+   */
+  #isOfDrill(marker: StoredMarker): boolean {
+    const { drills = [], bootId } = this.#deps.seen.read();
+    if (drills.includes(markerObject(marker))) return true;
+    if (!isOfWholeFleet(marker) || this.markers.some(isOfWholeFleet)) return false;
+    // An earlier version read no markers and has served on, so its upgrade must not stop anything.
+    if (bootId === undefined) return true;
+    // The clock of a suspended machine may have stood still, so the store's counts too.
+    const latestMs = Math.max(marker.atMs, this.#deps.clock.wallMs());
+    return this.#answeredMs !== null && latestMs < this.#answeredMs + CONNECTED_MS;
+  }
+
+  async #accept(markers: readonly StoredMarker[]): Promise<void> {
+    const hasChanged = this.#waitingSinceMs !== null || JSON.stringify(markers) !== JSON.stringify(this.markers);
+    this.#cancelWait?.();
+    await this.#deps.seen.update({ markers, bootId: this.#deps.clock.bootId });
+    this.#waitingSinceMs = null;
+    if (hasChanged) for (const listener of this.#listeners) listener();
+  }
+}
