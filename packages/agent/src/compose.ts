@@ -22,7 +22,7 @@ import { receiveSecrets } from './secrets.ts';
 import { setupPort } from './setup.ts';
 import { frozenSource } from './source.ts';
 import { toolPorts } from './tools.ts';
-import { createTransfers } from './transfers.ts';
+import { createTransfers, type TransferHost } from './transfers.ts';
 import { migrationsWithinGrants, stopsWithinGrants } from './withdrawn.ts';
 
 interface Standing {
@@ -50,6 +50,8 @@ const LOGGED: ReadonlySet<string> = new Set([
   'migration.moveIn',
   'transfers.upload',
   'transfers.download',
+  'transfers.image',
+  'transfers.scrubbed',
 ]);
 
 /** Leaves out a line that repeats the one before it. */
@@ -85,7 +87,13 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   const dockerConfig = dockerConfigOf({ environment, home: secrets.home });
   const source = await frozenSource(home, machine, secrets);
   const installed: ReleasePort['installed'] = (release) => host.release.installed(release);
-  const transfers = createTransfers(home, { machine, key: key.signingKey, git: source, installed });
+  const transfers = createTransfers(home, {
+    machine,
+    key: key.signingKey,
+    git: source,
+    installed,
+    host: (): TransferHost => host,
+  });
   const options: HostOptions = {
     fleet,
     machine,

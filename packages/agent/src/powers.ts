@@ -60,6 +60,9 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   secrets: 'secrets',
   transfers: 'uploads',
   'transfers.download': 'export',
+  'transfers.image': 'export',
+  // It runs the operator's command on the service's data, and returns the result.
+  'transfers.scrubbed': 'exec',
 };
 
 /**

@@ -1,13 +1,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { GitSource } from '@idunn/drivers';
+import { type LocalHost, openScrubbed } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import type { TransferPort } from '@idunn/machine';
 import {
   createBuildShelf,
+  namedBuild,
   orDiskRefusal,
   PUSHED_ORIGIN,
   packArchive,
+  projectOf,
   type ReleasePort,
   releaseDirectory,
   stagesDirectory,
@@ -17,11 +20,14 @@ import {
 } from '@idunn/release';
 import type { AgentHome } from './home.ts';
 
+export type TransferHost = Pick<LocalHost, 'projectImages' | 'scrubBackup'>;
+
 interface TransferDeps {
   readonly machine: string;
   readonly key: SigningKey;
   readonly git: Pick<GitSource, 'push' | 'pushed'>;
   readonly installed: ReleasePort['installed'];
+  readonly host: () => TransferHost;
 }
 
 /**
@@ -30,7 +36,7 @@ interface TransferDeps {
  */
 export function createTransfers(
   { directories, clock, ids }: AgentHome,
-  { machine, key, git, installed }: TransferDeps,
+  { machine, key, git, installed, host }: TransferDeps,
 ) {
   const { cache, releases } = directories;
   const stages = stagesDirectory(cache);
@@ -57,6 +63,11 @@ export function createTransfers(
         );
       case 'artifact':
         return storeUpload({ cache, clock, ids }, { target, content, limitBytes: prebuilt?.maxBytes ?? 0 });
+      case 'image':
+        // The authorizer asks for the power of Compose only with a project's plan.
+        if (!('schema' in plan) || projectOf(plan.launch) === null)
+          return refused(refusal('request-invalid', 'The upload of an image needs the plan of its project.'));
+        return host().projectImages.load(what.id, content, signal);
       case 'build':
         if (!('schema' in plan)) return refused(refusal('request-invalid', 'The upload of a build needs its plan.'));
         return takeArrivedExport(builds, { ...what, cache, ids, plan, archive: content });
@@ -71,7 +82,7 @@ export function createTransfers(
           source.origin === PUSHED_ORIGIN ? await git.pushed(target, new AbortController().signal) : ok([]);
         if (!commits.ok) return commits;
         const wanted = prebuilt?.artifacts.map(({ sha256 }) => sha256) ?? [];
-        const build = source.authorization?.build ?? null;
+        const build = namedBuild({ source, ...rest });
         return ok({
           commits: commits.value,
           artifacts: wanted.filter((sha256) => existsSync(uploadedFile(cache, target, sha256))),
@@ -81,6 +92,13 @@ export function createTransfers(
     async upload(...asked) {
       const kept = await here(`Keeping the upload for ${asked[0].target}`, () => keep(...asked));
       return kept.ok ? ok('kept') : kept;
+    },
+    image: (target, id) => here(`Reading an image of ${target}`, () => host().projectImages.archive(target, id)),
+    async scrubbed(order, signal, progress) {
+      // Nothing checks these against the grants, so none may name a file or a command of this machine.
+      if (order.project?.secrets.some((secret) => !('storedFor' in secret)))
+        return refused(refusal('scrub-failed', `On ${machine}, a copy can use only staging’s stored secrets.`));
+      return here(`Scrubbing a copy of ${order.plan.target}`, () => openScrubbed(host(), order, signal, progress));
     },
     download: (target, release) =>
       here(`Reading a release of ${target}`, async () => {

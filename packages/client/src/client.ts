@@ -171,6 +171,9 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Resolves once the move is recorded. `latestMove` shows its progress and its result. */
     moveService: call('moveService'),
     latestMove: call('getMove'),
+    /** The last event is the result or a refusal, if the daemon lives. */
+    changeStaging: (target: string, body: CallRequest<'changeStaging'>, signal: AbortSignal) =>
+      stream('changeStaging', { of: target, body, signal }),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),

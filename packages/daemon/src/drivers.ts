@@ -63,6 +63,7 @@ import { imagesOn } from './registry/images.ts';
 import { packagesOn } from './registry/packages.ts';
 import { revocationFile } from './revocations.ts';
 import { RouteSettingsKeeper } from './routes/settings.ts';
+import { keepingPromotion } from './staging/keep-promotion.ts';
 import { UsageStore } from './usage/store.ts';
 import { admittedOf } from './verify/dossier.ts';
 
@@ -237,7 +238,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     const planned = await planWithTemplate(context, request.target, () => checkedPlan(moves.pinned(request), signal));
     if (!planned.ok || request.retained !== undefined) return planned;
     const plan = await withBuildSecrets(context, planned.value.plan, (secret) => readSecret(secret, secrets));
-    return plan.ok ? ok({ ...planned.value, plan: plan.value }) : plan;
+    return plan.ok ? ok({ ...planned.value, plan: await keepingPromotion(context.store, plan.value) }) : plan;
   };
   const release: ReleaseService = {
     ...local,

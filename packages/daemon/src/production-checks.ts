@@ -28,7 +28,9 @@ export function productionChecks(
   fleet: Fleet,
   incidents: readonly Readonly<Record<'code' | 'subject' | 'detail' | 'remedy', string>>[],
 ): DoctorCheck[] {
-  const bindings = [...fleet.bindings.values()].flatMap(({ binding }) => (binding.preview_of ? [] : binding));
+  const bindings = [...fleet.bindings.values()].flatMap(({ binding }) =>
+    (binding.preview_of ?? binding.staging_of) ? [] : binding,
+  );
   // A server's data is in the backups of its app.
   const stateful = bindings.filter(({ state, source }) => state !== undefined && source.server === undefined);
   const fileOf = (target: string): string => `${fleet.root}/bindings/${target}.toml`;

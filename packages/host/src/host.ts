@@ -21,6 +21,7 @@ import type { ExecPort } from './exec/port.ts';
 import type { HostKeys } from './keys/keys.ts';
 import type { TryBuild } from './migration/try-build.ts';
 import type { ProjectContainers } from './projects/containers.ts';
+import type { ProjectBuilds } from './projects/images.ts';
 import type { HostRegion } from './region/region.ts';
 import type { TrafficDrivers } from './routes/open-routes.ts';
 import type { CertificatePort, RouteSettingsPort, TrafficPort } from './routes/port.ts';
@@ -53,6 +54,8 @@ export interface LocalHost extends Host, ToolProvider {
   readonly backups: HostBackups;
   readonly openBackup?: BackupTrialRunner['open'];
   readonly scrubBackup?: ScrubBackup;
+  /** Carries the built images of a Compose project between machines. */
+  readonly projectImages: ProjectBuilds['images'];
   /** The product and major version of a state's database server; `null` if it has none. */
   readonly serverOf: (state: StateContract) => Promise<Outcome<string | null>>;
   readonly tryBuild?: TryBuild;

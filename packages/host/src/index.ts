@@ -1,6 +1,7 @@
 export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backups/archives.ts';
 export { backupDirectory, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
+export { openScrubbed, type ScrubOrder } from './backups/scrubbed.ts';
 export { ClusterImages } from './cluster/images.ts';
 export { openClusterHost } from './cluster/open.ts';
 export type * from './cluster/port.ts';

@@ -200,6 +200,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     },
     region: createRegionHost(traffic, { mover, fetchImage, assembleBackup: assemble }),
     accepts: (plan) => runtime.accepts?.(plan) ?? ok(null),
+    projectImages: projectBuilds.images,
     endLeftoverBuilds: () => linux?.endLeftoverBuilds(),
     placeSnapshot,
     headroomOf: measureHeadroom,

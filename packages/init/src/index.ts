@@ -85,4 +85,4 @@ export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
 export { tomlOrEmpty, valueAt } from './write/sections.ts';
 export { shortened } from './write/shorten.ts';
-export { comment, listOf, paragraphs, quoted } from './write/toml.ts';
+export { comment, keyOf, listOf, paragraphs, quoted } from './write/toml.ts';

@@ -119,7 +119,7 @@ export { packRelease } from './package/pack.ts';
 export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
 export type { OpenedPackage, PackageSource } from './package/source.ts';
 export { pushPackage, type TransferProgress } from './package/transfer.ts';
-export { awaitsCarriedBuild, whyIncomplete } from './plan/choices.ts';
+export { awaitsCarriedBuild, namedBuild, whyIncomplete } from './plan/choices.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { isBuiltImage, layersArtifact } from './plan/dockerfile.ts';

@@ -109,10 +109,14 @@ export const plan = z.object({
   tools: z.exactOptional(z.array(tool)),
   /** The service that this one is a preview of. */
   previewOf: z.exactOptional(z.string()),
+  /** The service that this one is the staging of. */
+  stagingOf: z.exactOptional(z.string()),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
   /** In a rollback under other domains: the earlier release, whose files are used without a build. */
   filesFrom: z.exactOptional(digest),
+  /** The build of a staging service, whose files are used without a build. */
+  promoted: z.exactOptional(z.object({ from: z.string(), build: digest })),
   /** The target is never built here. `artifacts` lists the supplied artifacts. `url` is `null` for an uploaded one. */
   prebuilt: z.exactOptional(
     z.object({

@@ -173,6 +173,7 @@ export const targetStatus = z.object({
   partOf: z.exactOptional(z.string()),
   /** The service that it is a preview of, or a part of such a preview. */
   previewOf: z.exactOptional(z.string()),
+  stagingOf: z.exactOptional(z.string()),
   allowsPreviews: z.exactOptional(z.literal(true)),
   /** A Compose project whose files come from a plain folder or from the page. */
   hasNoRepository: z.exactOptional(z.literal(true)),

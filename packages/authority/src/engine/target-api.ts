@@ -15,6 +15,7 @@ type AddedByDaemon =
   | 'partOf'
   | 'parts'
   | 'previewOf'
+  | 'stagingOf'
   | 'allowsPreviews'
   | 'hasNoRepository'
   | 'machine'

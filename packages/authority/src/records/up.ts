@@ -15,6 +15,8 @@ export const upRequestSchema = z.strictObject({
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
   /** An update of followed tags: for each name of an image, the `REPOSITORY@DIGEST` to take. */
   images: z.exactOptional(z.record(z.string(), z.string())),
+  /** The build of a staging service, which is deployed in place of a new one. */
+  promoted: z.exactOptional(z.strictObject({ from: nameSchema, build: digestSchema })),
   /** Cached steps run again. */
   noCache: z.exactOptional(z.literal(true)),
   /** Gives up the target's previous state, and uses whatever its root holds now. */

@@ -41,7 +41,7 @@ export async function refToDeploy(
   return moved.ok ? push(context, target, request) : pushed;
 }
 
-async function liveCommit({ client }: Context, target: string): Promise<string | null> {
+export async function liveCommit({ client }: Context, target: string): Promise<string | null> {
   const status = await client.status(target);
   const live = status.ok ? status.value.targets[0] : undefined;
   return (live?.admitted ?? live?.static ?? live?.down)?.revision ?? null;
@@ -57,7 +57,8 @@ async function impliedClone(context: Context, target: string, ref: string | unde
   const isRemembered = (await rememberedServer(environment.directory)) !== null;
   if (!isRemembered && ref !== undefined) return answered(null);
   const { recipesHere } = await import('../edge/recipes.ts');
-  if ((await recipesHere(environment.directory, 'all'))?.targets.includes(target) !== true) return answered(null);
+  const { targets = [] } = (await recipesHere(environment.directory, 'all')) ?? {};
+  if (!targets.includes(target) && !(await isStagingOf(context, target, targets))) return answered(null);
   const pushes = await client.pushes(target);
   if (!pushes.ok) return isRemembered && pushes.refusal.code !== 'push-not-admitted' ? pushes : answered(null);
   // A daemon before 0.2.0 does not say whether there is an origin.
@@ -67,4 +68,12 @@ async function impliedClone(context: Context, target: string, ref: string | unde
     environment.err.write(`warning: this clone’s HEAD is not pushed to ${target}. To deploy it, add: --from .\n`);
   }
   return answered(null);
+}
+
+/** A staging has the recipe of its production. */
+async function isStagingOf({ client }: Context, target: string, services: readonly string[]): Promise<boolean> {
+  if (!services.some((service) => target.startsWith(`${service}-`))) return false;
+  const status = await client.status(target);
+  // A deploy-only key cannot read the status. Without a push, it would silently deploy the commit before.
+  return !status.ok || services.includes(status.value.targets[0]?.stagingOf ?? '');
 }

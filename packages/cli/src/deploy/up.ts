@@ -112,7 +112,7 @@ export async function up(environment: Environment, target: string, options: UpOp
 }
 
 /** Deploys the service with the parts that it needs. `failure` is its refusal's code, unless a trial came first. */
-async function deploy(
+export async function deploy(
   context: Context,
   asked: BatchRequest['targets'][number],
   meaning: NameMeaning,

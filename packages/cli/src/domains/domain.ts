@@ -33,20 +33,30 @@ export const changeDomains = (
   names: ChangeDomainsRequest,
   options: ChangeOptions,
 ): Promise<number> =>
-  inFleet(environment, options, async (context) => {
-    const send = (agreeToTerms = false) =>
-      context.client.changeDomains(target, {
-        ...names,
-        ...commonOf(options),
-        redirect: options.redirect,
-        agreeToTerms,
-      });
-    let saved = await send(options.agreeToTerms);
-    if (!saved.ok && saved.refusal.remedy.includes('--agree-to-terms') && !context.json) {
-      if (await agrees(environment, `${saved.refusal.reason} Do you agree?`)) saved = await send(true);
-    }
-    return follow(context, saved, options);
-  });
+  inFleet(environment, options, async (context) =>
+    follow(context, await saveDomains(context, target, names, options), options),
+  );
+
+/** Asks for consent to the certificate authority's terms, if the fleet has none yet. */
+export async function saveDomains(
+  context: Context,
+  target: string,
+  names: ChangeDomainsRequest,
+  options: ChangeOptions,
+): Promise<Answer<RouteChange>> {
+  const send = (agreeToTerms = false) =>
+    context.client.changeDomains(target, {
+      ...names,
+      ...commonOf(options),
+      redirect: options.redirect,
+      agreeToTerms,
+    });
+  let saved = await send(options.agreeToTerms);
+  if (!saved.ok && saved.refusal.remedy.includes('--agree-to-terms') && !context.json) {
+    if (await agrees(context.environment, `${saved.refusal.reason} Do you agree?`)) saved = await send(true);
+  }
+  return saved;
+}
 
 export const changePassword = (environment: Environment, target: string, options: ChangeOptions): Promise<number> =>
   inFleet(environment, options, async (context) => {

@@ -19,6 +19,7 @@ import type { Environment } from '../edge/environment.ts';
 import { operateFleet } from '../ladder-idunn/fleet.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { type Style, styleOf } from '../render/style.ts';
+import { usesLadderFile } from './has-files.ts';
 
 /** Options that every command of the ladder takes. */
 export interface LadderOptions extends CommonOptions {
@@ -69,6 +70,10 @@ export async function withLadder(
     timers: systemTimers,
     fleets: (place) => operateFleet(environment, place),
   });
+  if (!open.ok && !usesLadderFile(environment, Object.keys(options))) {
+    const remedy = `A staging of idunn ladder add has no such file, and idunn status shows it. ${open.refusal.remedy}`;
+    return refuse(environment, json, { ...open.refusal, remedy });
+  }
   if (!open.ok) return refuse(environment, json, open.refusal);
   printLines(environment.err, open.value.notes);
   const log = open.value.audit === null || trustedOnly ? null : openFileTrail(open.value.audit);

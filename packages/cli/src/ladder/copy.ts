@@ -82,8 +82,8 @@ const renderCopy = (from: Slot, to: Slot): string =>
     `1. dump the data of ${from.name} while it runs, and continue only if the dump is complete`,
     `2. compare both slots, and ask for confirmation if ${to.name} would lose data`,
     `3. make ${to.name} stand still`,
-    `4. replace its data by the copy`,
-    '5. neutralise the copy, so that it cannot affect outside systems',
+    '4. neutralise the copy, so that it cannot affect outside systems',
+    `5. replace the data of ${to.name} by the copy`,
     `6. start ${to.name} again`,
   ].join('\n');
 

@@ -1,6 +1,9 @@
 import { type Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
-import { portNumber, replicaCountOrNone, slotName, wholeNumberTo } from '../program/arguments.ts';
+import { portNumber, replicaCountOrNone, slotName, targetName, wholeNumberTo } from '../program/arguments.ts';
+import { OR_HERE, targetHere } from '../program/here.ts';
+import { givenOptions } from '../remote/program.ts';
+import { usesLadderFile } from './has-files.ts';
 
 type Finish = (code: number) => void;
 
@@ -12,7 +15,8 @@ const scratch = () => new Option('--scratch <directory>', 'directory for the tem
 
 const FILES = `
 The ladder file is --ladder, else IDUNN_LADDER, else ladder.yaml here; the places file is --places, else places.yaml
-beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GUARDED=1 in the environment.`;
+beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GUARDED=1 in the environment.
+A staging of idunn ladder add needs no file: promote and copy work on it, and idunn status shows it.`;
 
 /**
  * Options for every command that reads the two files. Commands that change something also get `--dry-run` and
@@ -28,13 +32,41 @@ const changing = (command: Command): Command =>
     .option('--dry-run', 'print the plan and change nothing')
     .option('--allow-guarded', 'allow changes to a protected environment (also needs IDUNN_ALLOW_GUARDED=1)');
 
+/** Options for the commands that also work on a staging of `ladder add`. */
+const staged = (command: Command): Command =>
+  command.option('--service <name>', `production’s service ${OR_HERE}`, targetName).option('--yes', 'do not ask');
+
+const serviceOf = async (environment: Environment, command: Command): Promise<string> =>
+  command.getOptionValue('service') ?? targetHere(environment, command, '.', '--service ');
+
+async function moveInStaging(environment: Environment, command: Command, action: 'promote' | 'copy'): Promise<number> {
+  const { promoteOrCopy } = await import('./staging/move.ts');
+  const [from = '', to = ''] = command.args;
+  const service = await serviceOf(environment, command);
+  return promoteOrCopy(environment, { action, service, from, to }, command.optsWithGlobals());
+}
+
 /** `idunn ladder …` and `idunn bundle …`. A command's code is loaded when it runs. */
 export function ladderCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const ladder = idunn.command('ladder').description('manage environments: promote code up, copy data down');
+  addCommand(ladder, environment, finish);
   lookingCommands(ladder, environment, finish);
   movingCommands(ladder, environment, finish);
   generationCommands(ladder, environment, finish);
   bundleCommands(idunn, environment, finish);
+}
+
+function addCommand(ladder: Command, environment: Environment, finish: Finish): void {
+  staged(ladder.command('add'))
+    .description('add a staging environment, with its own data, servers and secrets, and deploy it')
+    .argument('<name>', 'such as staging; its service is SERVICE-NAME', slotName)
+    .option('--on <server>', 'USER@SERVER, or a machine of the fleet (default: production’s)')
+    .option('--domain <name>', 'its domain, with HTTPS')
+    .option('--agree-to-terms', 'accept the terms of Let’s Encrypt, for the fleet’s first domain')
+    .action(async (name: string, _options, command: Command) => {
+      const { addStaging } = await import('./staging/add.ts');
+      finish(await addStaging(environment, await serviceOf(environment, command), name, command.optsWithGlobals()));
+    });
 }
 
 function lookingCommands(ladder: Command, environment: Environment, finish: Finish): void {
@@ -76,15 +108,18 @@ function lookingCommands(ladder: Command, environment: Environment, finish: Fini
 }
 
 function movingCommands(ladder: Command, environment: Environment, finish: Finish): void {
-  changing(ladder.command('promote'))
+  staged(changing(ladder.command('promote')))
     .description('deploy the release of one environment to the next environment up')
     .argument('<from>', 'the lower environment', slotName)
     .argument('<to>', 'the environment that changes', slotName)
-    .addOption(workload())
+    .addOption(workload().makeOptionMandatory(false))
     .option('--release <release>', 'deploy this release instead of the lower environment’s')
     .addOption(allowSkip())
     .addOption(deadline())
     .action(async (from: string, to: string, _options, command: Command) => {
+      const given = givenOptions(command);
+      if (!usesLadderFile(environment, given)) return finish(await moveInStaging(environment, command, 'promote'));
+      if (!given.includes('workload')) command.error("error: required option '--workload <name>' not specified");
       const { promote } = await import('./code.ts');
       finish(await promote(environment, from, to, command.optsWithGlobals()));
     });
@@ -109,7 +144,7 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
       const { scale } = await import('./scale.ts');
       finish(await scale(environment, slot, replicas, command.optsWithGlobals()));
     });
-  changing(ladder.command('copy'))
+  staged(changing(ladder.command('copy')))
     .description('copy data to a lower environment, and neutralise it so that it cannot affect outside systems')
     .argument('<from>', 'the environment whose data is copied', slotName)
     .argument('<to>', 'the environment whose data is replaced', slotName)
@@ -117,6 +152,8 @@ function movingCommands(ladder: Command, environment: Environment, finish: Finis
     .option('--confirm <slot>', 'confirm that this environment’s newer data may be lost', slotName)
     .addOption(scratch())
     .action(async (from: string, to: string, _options, command: Command) => {
+      if (!usesLadderFile(environment, givenOptions(command)))
+        return finish(await moveInStaging(environment, command, 'copy'));
       const { copy } = await import('./copy.ts');
       finish(await copy(environment, from, to, command.optsWithGlobals()));
     });

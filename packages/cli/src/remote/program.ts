@@ -3,6 +3,7 @@ import type { RefusalAnswer } from '@idunn/client';
 import { type Command, CommanderError, InvalidArgumentError } from 'commander';
 import { isTenant, refuse, socketOf, useServer } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { usesLadderFile } from '../ladder/has-files.ts';
 import { accessName, targetName } from '../program/arguments.ts';
 import type { Finish } from '../program/options.ts';
 import { HOST_FORM, hostOf, type SshHost, withoutSudo } from './host.ts';
@@ -35,6 +36,8 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
   };
   idunn.hook('preAction', async (_idunn, action) => {
     const [command, given] = [wordsOf(action).join(' '), givenOptions(action)];
+    // A ladder file that is only implied is a file of this machine too.
+    if (/^ladder (?:promote|copy)$/.test(command) && usesLadderFile(environment, given)) given.push('ladder');
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
     const decline = (refusal: RefusalAnswer): never => endWith(refuse(environment, options.json ?? false, refusal));
     if (environment.caller !== undefined) {

@@ -12,6 +12,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook'],
     ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
+    ['ladder add', 'ladder promote', 'ladder copy'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
@@ -35,7 +36,8 @@ const ON_SERVER: ReadonlySet<string> = new Set(
 
 /** Commands and forms that concern no fleet, and so ignore the server that a repository remembers. */
 export const isFleetless = (command: string, options: readonly string[]): boolean =>
-  /^(?:ladder|bundle) /.test(command) || (/^(?:freeze|hold) /.test(command) && options.includes('store'));
+  (/^(?:ladder|bundle) /.test(command) && !worksRemotely(command, options)) ||
+  (/^(?:freeze|hold) /.test(command) && options.includes('store'));
 
 export const runsOnServer = (command: string, options: readonly string[]): boolean =>
   ON_SERVER.has(command) && !isFleetless(command, options);
@@ -69,6 +71,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
 /** Whether a command, with the names of the options that it was given, runs here and uses the server's API. */
 export const worksRemotely = (command: string, options: readonly string[]): boolean =>
   (REMOTE.has(command) || restoresRemotely(command, options)) &&
+  !options.includes('ladder') &&
   options.every(
     (option) => /^(?:ifGeneration|ifState|verbose)$/.test(option) || (ONLY_WITH[command]?.includes(option) ?? true),
   );

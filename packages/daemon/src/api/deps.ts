@@ -49,6 +49,7 @@ import type { OpenAdoptions } from '../adopt/open.ts';
 import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';
 import type { DaemonContext } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
 import type { ExecService } from '../exec/service.ts';
 import type { TagFollower } from '../followed-tags/follower.ts';
 import type { Forge } from '../forge/forge.ts';
@@ -129,7 +130,7 @@ export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 
 
 /** The dependencies of the API's routes. Tests supply fakes. */
 export interface ApiParts {
-  readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'>;
+  readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'> & { readonly drivers: Drivers };
   /** Identifies the caller on this connection, and how that was proven. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;
@@ -143,7 +144,9 @@ export interface ApiParts {
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
   /** From the last reading of the bindings. */
-  appOf?(target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'allowsPreviews' | 'hasNoRepository'>;
+  appOf?(
+    target: string,
+  ): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'stagingOf' | 'allowsPreviews' | 'hasNoRepository'>;
   version(): Promise<Version>;
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;

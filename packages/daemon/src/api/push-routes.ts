@@ -19,7 +19,7 @@ export interface PushParts {
       readonly preview: boolean;
       readonly tags?: readonly string[];
     },
-    pack: AsyncIterable<Buffer>,
+    pack: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<Outcome<'kept'>>;
 }

@@ -15,6 +15,7 @@ import { whyNotFromPage } from '../project-binding/machine-grants.ts';
 import { projectBindingRoutes } from '../project-binding/routes.ts';
 import { packagesRoute } from '../registry/route.ts';
 import { routeSettingsRoutes } from '../routes/api.ts';
+import { stagingRoute } from '../staging/route.ts';
 import { tryRoute } from '../try/route.ts';
 import { variablesRoutes } from '../variables/routes.ts';
 import { adoptionRoute } from './adoption-route.ts';
@@ -222,6 +223,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   domainRoutes(server, parts, knowsAtHome);
   previewRoutes(server, parts, knowsAtHome);
   moveRoutes(server, parts, knows);
+  stagingRoute(server, parts, knowsAtHome);
   routeSettingsRoutes(server, parts, knows);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);

@@ -138,10 +138,10 @@ export class BackupKeeper {
 
   /**
    * The newest backup if it was taken under `version`, which is a commit with its images, and otherwise a new one.
-   * No schedule prunes that, so it replaces those that earlier previews took.
+   * No schedule prunes that, so it replaces those that earlier copies took. With `null`, it is always a new one.
    */
   async forPreview(
-    { target, version, by }: Readonly<{ target: string; version: string; by: Requester }>,
+    { target, version, by }: Readonly<{ target: string; version: string | null; by: Requester }>,
     signal: AbortSignal,
     onTake: () => void,
   ): Promise<Outcome<BackupFile>> {

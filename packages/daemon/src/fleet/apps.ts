@@ -28,9 +28,16 @@ export function sourceStatus({ bindings }: Bound, target: string): Pick<TargetSt
   return binding !== undefined && hasNoRepository(binding) ? { hasNoRepository: true } : {};
 }
 
-export function previewStatus({ bindings }: Bound, target: string): Pick<TargetStatus, 'previewOf' | 'allowsPreviews'> {
-  const { preview_of: previewOf, previews } = bindings.get(target)?.binding ?? {};
-  return { ...(previewOf && { previewOf }), ...(previews && { allowsPreviews: true }) };
+export function previewStatus(
+  { bindings }: Bound,
+  target: string,
+): Pick<TargetStatus, 'previewOf' | 'stagingOf' | 'allowsPreviews'> {
+  const { preview_of: previewOf, staging_of: stagingOf, previews } = bindings.get(target)?.binding ?? {};
+  return {
+    ...(previewOf && { previewOf }),
+    ...(stagingOf && { stagingOf }),
+    ...(previews && { allowsPreviews: true }),
+  };
 }
 
 /** How a server's data is backed up: as the `store` of each app that has one in it, or as a `snapshot` of the whole. */

@@ -7,6 +7,7 @@ import {
   type AnyPlan,
   type BuildShelf,
   forgetUploads,
+  namedBuild,
   orDiskRefusal,
   PUSHED_ORIGIN,
   packExport,
@@ -22,7 +23,7 @@ import { builtLast } from '../verify/dossier.ts';
 /** Where the daemon keeps what it may have to upload. */
 export interface UploadSources {
   readonly source: Pick<GitSource, 'packPushed'>;
-  readonly builds: Pick<BuildShelf, 'directoryOf'>;
+  readonly builds: Pick<BuildShelf, 'directoryOf' | 'forget'>;
 }
 
 const tooOld = ({ machine }: AnyPlan, what: string): Outcome<never> =>
@@ -41,8 +42,11 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
   async function upload(plan: AnyPlan, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<unknown>> {
     const { target, machine, source: facts } = plan;
     const { transfers } = remote;
-    const builders = context.fleet.last.fleet.bindings.get(target)?.binding.source.builders ?? [];
-    const build = builders.length === 0 ? null : (facts.authorization?.build ?? null);
+    // This fleet has exported a promoted build itself.
+    const builders = plan.promoted
+      ? [context.authority.record.publicKey]
+      : (context.fleet.last.fleet.bindings.get(target)?.binding.source.builders ?? []);
+    const build = builders.length === 0 ? null : namedBuild(plan);
     const taken = build === null ? null : await builds.directoryOf(build);
     const [isPushed, files] = [facts.origin === PUSHED_ORIGIN, uploadsOf(plan)];
     // A project's build takes unchanged images from the last release, so the agent must learn which that is.
@@ -86,7 +90,10 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     upload: (...asked: Parameters<typeof upload>) =>
       orDiskRefusal(`Reading the uploads of ${asked[0].target}`, () => upload(...asked)),
     /** Deletes the daemon's copies of the uploaded files, once a release holds them. */
-    forget: (plan: AnyPlan) => forgetUploads(cache, plan),
+    async forget(plan: AnyPlan): Promise<void> {
+      await forgetUploads(cache, plan);
+      if (plan.promoted !== undefined) await builds.forget?.(plan.promoted.build);
+    },
     async download<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>) {
       const archive = (await remote.transfers?.download(plan.target, release.release)) ?? tooOld(plan, 'exports');
       if (!archive.ok) return archive;

@@ -22,7 +22,10 @@ type Table = Readonly<Record<string, unknown>>;
 
 export interface PreviewOrder {
   readonly app: BindingDocument;
-  readonly settings: PreviewSettings;
+  readonly settings: Pick<
+    PreviewSettings,
+    'environment' | 'workers' | 'private_images' | 'memory_bytes' | 'cpu_millis'
+  >;
   readonly bindings: ReadonlyMap<string, BindingDocument>;
   /** The app is the first. */
   readonly members: readonly PreviewMember[];
@@ -34,6 +37,11 @@ export interface PreviewOrder {
   readonly standIn: (password: string) => string;
   /** By variable, those secrets of a Compose project that are only the URL of one of its containers. */
   readonly containerUrls?: Binding['environment'];
+  /** For a staging: the text of each file, and what differs from a preview. */
+  readonly variant?: {
+    readonly textOf: (table: Table) => string;
+    adapt(copy: BindingCopy, member: PreviewMember, from: BindingDocument): BindingCopy;
+  };
 }
 
 export interface GeneratedBinding {
@@ -46,6 +54,8 @@ export interface GeneratedBinding {
   readonly missing: readonly string[];
 }
 
+export type BindingCopy = Omit<GeneratedBinding, 'member' | 'bound'> & { readonly table: Table };
+
 const HEADER = '# Idunn writes this file at each push, and deletes it with its preview. Change [previews] of';
 const SAME = 'schema tools capabilities network interpreter operator_slot deadlines continuity rollout';
 const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
@@ -55,11 +65,11 @@ const OF_STATE = 'own_database overlap shared_writers transition irreversible_cu
 const OF_COMPOSE = 'files dockerfile servers profiles website health untracked';
 const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits';
 
-const pick = (table: unknown, keys: string): Table =>
+export const pick = (table: unknown, keys: string): Table =>
   Object.fromEntries(Object.entries(Object(table)).filter(([key]) => keys.split(/\s+/).includes(key)));
-const mapValues = <T>(table: Readonly<Record<string, T>>, map: (value: T, key: string) => unknown): Table =>
+export const mapValues = <T>(table: Readonly<Record<string, T>>, map: (value: T, key: string) => unknown): Table =>
   Object.fromEntries(Object.entries(table).map(([key, value]) => [key, map(value, key)]));
-const unlessEmpty = (table: Table): Table | undefined =>
+export const unlessEmpty = (table: Table): Table | undefined =>
   Object.values(table).some((one) => one !== undefined) ? table : undefined;
 
 export const sharesSource = ({ source }: Binding, { source: own }: Binding): boolean =>
@@ -68,13 +78,15 @@ export const sharesSource = ({ source }: Binding, { source: own }: Binding): boo
 /** The bindings of the members that production still has, each after those that it links to. */
 export function previewBindings(order: PreviewOrder, fileOf: (target: string) => string): Outcome<GeneratedBinding[]> {
   const generated: GeneratedBinding[] = [];
+  const ofPreview = (value: Table): string => `${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`;
+  const textOf = order.variant?.textOf ?? ofPreview;
   for (const member of order.members) {
     const file = fileOf(member.target);
     const from = member.from === null ? ownServer(order, member, file) : order.bindings.get(member.from);
     if (from === undefined) continue;
-    const { table, ...rest } = copyOf(order, member, from);
-    const parsed = (value: Table) =>
-      parseBinding(`${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`, file);
+    const copy = copyOf(order, member, from);
+    const { table, ...rest } = order.variant?.adapt(copy, member, from) ?? copy;
+    const parsed = (value: Table) => parseBinding(textOf(value), file);
     const first = parsed(table);
     if (!first.ok) return first;
     const followed = followedVariables(from, first.value);
@@ -145,7 +157,7 @@ const isCalled = ({ app, bindings, members }: PreviewOrder): boolean =>
     .flatMap(({ from }) => Object.values(bindings.get(from ?? '')?.binding.link ?? {}))
     .some(({ service }) => service === app.binding.target);
 
-function buildTables({ binding, written, secrets }: Original, { environment }: PreviewSettings) {
+function buildTables({ binding, written, secrets }: Original, { environment }: PreviewOrder['settings']) {
   /** It gets no `[secret]` table, so no recipe can ask for it. */
   function copied(kind: 'access' | 'shared', { secret }: { readonly secret: string }): Table {
     const name = `${kind}.${secret}`.slice(0, 100);

@@ -19,7 +19,7 @@ import {
 } from '@idunn/release';
 import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
 import { addressOf } from './address.ts';
-import { type GeneratedBinding, previewBindings } from './bindings.ts';
+import { type GeneratedBinding, type PreviewOrder, previewBindings } from './bindings.ts';
 import type { PreviewDeps } from './deps.ts';
 import { bindingFileOf } from './members.ts';
 import { containerUrls, envFileStandIn, storedText, templateValues } from './project.ts';
@@ -104,15 +104,8 @@ export async function grant(
     );
   }
   for (const { member, bound, secrets } of generated.value) {
-    const values = [];
-    for (const [name, from] of Object.entries(secrets)) {
-      const owner = (from.kind === 'shared' ? app : bindings.get(member.from ?? '')) ?? app;
-      const bytes = await valueOf(deps, owner, from, standIn);
-      if (!bytes.ok) return bytes;
-      values.push({ name, bytes: bytes.value });
-    }
-    const stored = values.length === 0 ? null : await context.secrets.set(member.target, values, wish.by);
-    if (stored?.ok === false) return stored;
+    const stored = await storeSecrets(deps, order, { member, secrets }, wish.by);
+    if (!stored.ok) return stored;
     if (bindings.get(member.target)?.digest === bound.digest) continue;
     const needs = {
       target: member.target,
@@ -125,6 +118,23 @@ export async function grant(
     if (!granted.ok) return granted;
   }
   return generated;
+}
+
+/** Stores the secrets that a generated binding names. */
+export async function storeSecrets(
+  deps: PreviewDeps,
+  { app, bindings, standIn }: Pick<PreviewOrder, 'app' | 'bindings' | 'standIn'>,
+  { member, secrets }: Pick<GeneratedBinding, 'member' | 'secrets'>,
+  by: Requester,
+): Promise<Outcome<unknown>> {
+  const values = [];
+  for (const [name, from] of Object.entries(secrets)) {
+    const owner = (from.kind === 'shared' ? app : bindings.get(member.from ?? '')) ?? app;
+    const bytes = await valueOf(deps, owner, from, standIn);
+    if (!bytes.ok) return bytes;
+    values.push({ name, bytes: bytes.value });
+  }
+  return values.length === 0 ? ok(null) : deps.context.secrets.set(member.target, values, by);
 }
 
 const digest = (salt: string, value: string | Buffer): string => createHmac('sha256', salt).update(value).digest('hex');

@@ -14,7 +14,11 @@ import type { PreviewMember, PreviewRecord } from './record.ts';
 const FIRST_PORT = 17_000;
 
 /** The app, its parts, and each server that one of them uses. A part that nothing calls is a worker. */
-export function servicesOf(fleet: Pick<Fleet, 'bindings' | 'parts'>, app: Binding, { workers }: PreviewSettings) {
+export function servicesOf(
+  fleet: Pick<Fleet, 'bindings' | 'parts'>,
+  app: Binding,
+  { workers }: Pick<PreviewSettings, 'workers'>,
+) {
   const parts = fleet.parts?.get(app.target) ?? [];
   const chosen = new Set([app, ...(workers ? parts : [])]);
   for (const { link = {}, secret } of chosen) {

@@ -74,7 +74,11 @@ export function envFileStandIn(
 }
 
 /** The part of a scrub's request with which the copy's databases get the preview's passwords. */
-export function projectScrub({ context }: PreviewDeps, preview: string, { container }: PreviewSettings) {
+export function projectScrub(
+  { context }: PreviewDeps,
+  preview: string,
+  { container }: Pick<PreviewSettings, 'container'>,
+) {
   const binding = context.fleet.last.fleet.bindings.get(preview)?.binding;
   if (binding?.compose === undefined) return {};
   const { environment, secrets } = projectOrder(binding, binding.compose);

@@ -3,6 +3,7 @@ export type { ComposeContext, ProjectRelease } from './context.ts';
 export * from './data/index.ts';
 export { newerImages } from './images/newer.ts';
 export { ProjectImages } from './images/project-images.ts';
+export { checkPromotedImages } from './images/promoted.ts';
 export { ensureImages } from './images/sealed.ts';
 export { sharedBuilder } from './images/single.ts';
 export { runProjectStep } from './images/step.ts';

@@ -91,7 +91,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       const read = await status(namespace);
       if (!read.ok) return read;
       const stores = [];
-      for (const { target: workload, admitted, down } of read.value.targets) {
+      for (const { target: workload, admitted, down, machine, away } of read.value.targets) {
         const earlier = down === undefined ? null : outcomeOf(await client.releases(workload));
         if (earlier?.ok === false) return earlier;
         const release = (admitted ?? earlier?.value.releases[0])?.release;
@@ -101,7 +101,10 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
         if (!state) continue;
         const server = serverStoreOf(state);
         if (server) stores.push({ workload, id: server.id, location: state.stateId });
-        for (const { id, path } of state.stores) stores.push({ workload, id, location: join(state.root, path) });
+        const hasLeft = down?.left === true || (admitted === null && away !== undefined);
+        const elsewhere = machine?.name ?? (hasLeft ? 'another machine of its region' : undefined);
+        for (const { id, path } of state.stores)
+          stores.push({ workload, id, location: join(state.root, path), ...(elsewhere && { elsewhere }) });
       }
       return ok(stores);
     },

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { ProjectImages } from '@idunn/drivers/compose';
 import { messageOf } from '@idunn/kernel';
-import { projectImagesDirectory, projectOf, type ReleaseService, type RunnerPort } from '@idunn/release';
+import { isStaticPlan, projectImagesDirectory, projectOf, type ReleaseService, type RunnerPort } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from './projects.ts';
 
@@ -9,6 +9,7 @@ import type { Projects } from './projects.ts';
 export interface ProjectBuilds {
   runner(runner: RunnerPort): RunnerPort;
   releases(service: ReleaseService): ReleaseService;
+  readonly images: Pick<ProjectImages, 'archive' | 'load'>;
   /** Removes unused images and copies new ones, in the background. */
   tidy(): void;
   close(): Promise<void>;
@@ -45,13 +46,23 @@ export function createProjectBuilds({ directories, warn }: HostOptions, projects
       ...service,
       async seal(plan, signal, progress) {
         const seal = () => service.seal(plan, signal, progress);
-        return projectOf(plan.launch) === null ? seal() : (await open()).sealing(plan.target, seal);
+        if (isStaticPlan(plan) || projectOf(plan.launch) === null) return seal();
+        const sealed = await (await open()).sealing(plan.target, seal);
+        // A rollback has passed this check before, and its domains may have changed since.
+        if (!sealed.ok || plan.promoted === undefined || plan.filesFrom !== undefined) return sealed;
+        const { driver, context } = await projects.load();
+        const checked = await driver.checkPromotedImages(context, plan, sealed.value.release, signal);
+        return checked.ok ? sealed : checked;
       },
       async collect(keep, before) {
         await service.collect(keep, before);
         tidy();
       },
     }),
+    images: {
+      archive: async (...request) => (await open()).archive(...request),
+      load: async (...request) => (await open()).load(...request),
+    },
     tidy,
     close: async () => (await opening)?.close(),
   };

@@ -4,6 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import {
   type AnyPlan,
   heldPackage,
+  namedBuild,
   packagedOf,
   podContractOf,
   projectOf,
@@ -73,7 +74,7 @@ export async function neededArchitectures(
     const held = await heldPackage(releases, plan.package.digest);
     return held.ok ? ok(held.value?.layout.architectures) : held;
   }
-  if ((plan.source.authorization?.build ?? null) === null) return ok(undefined);
+  if (namedBuild(plan) === null) return ok(undefined);
   const whole = await port.installed(release);
   return whole.ok ? ok(await architecturesOf(plan, whole.value, releaseDirectory(releases, release))) : whole;
 }

@@ -115,8 +115,12 @@ export const ladderErrors = entries({
     remedy: 'Have the application quiesce this slot, and pass on what it answered.',
   }),
   'copy-not-neutralised': systemRetryable({
-    reason: 'A copy was loaded but could not be neutralised, so the slot was not started.',
+    reason: 'A copy could not be neutralised, so the slot was not started on it.',
     remedy: 'Fix the cause and load the copy again; start the slot only afterwards.',
+  }),
+  'staging-refused': userFinal({
+    reason: 'A staging environment cannot be added, promoted or filled as it was asked.',
+    remedy: 'Follow the reason; docs/guides/ladder.md has the steps.',
   }),
   'bundle-exists': userFinal({
     reason: 'The bundle already exists.',
@@ -236,7 +240,8 @@ export const ladderErrors = entries({
   }),
   'ladder-not-named': userFinal({
     reason: 'The fleet names no ladder for the daemon to show.',
-    remedy: 'Add a [ladder] table with file = "ladder.yaml" to fleet.toml; docs/guides/ladder.md describes the file.',
+    remedy:
+      'Add a [ladder] table with file = "ladder.yaml" to fleet.toml; docs/guides/ladder-files.md describes the file.',
   }),
   'ladder-not-read': systemFinal({
     reason: 'The command that reads the ladder for the daemon gave no answer.',
@@ -244,7 +249,7 @@ export const ladderErrors = entries({
   }),
   'place-missing': userFinal({
     reason: 'The slot’s platform or data location is not configured.',
-    remedy: 'Add it to the places file; docs/guides/ladder.md describes it.',
+    remedy: 'Add it to the places file; docs/guides/ladder-files.md describes it.',
   }),
   'data-shared': userFinal({
     reason: 'Two slots share a data location, so a copy would overwrite its source.',

@@ -6,7 +6,7 @@ export const previewDataErrors = entries({
     remedy: 'Remove the cause, and start the preview again.',
   }),
   'scrub-failed': userFinal({
-    reason: 'The copy of the data for a preview could not be scrubbed, so Idunn deleted it.',
+    reason: 'The copy of the data for a preview or a staging could not be scrubbed, so Idunn deleted it.',
     remedy: 'Correct scrub or neutralise in [previews]. The command is that of production’s live release.',
   }),
   'seed-failed': userFinal({

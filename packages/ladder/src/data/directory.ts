@@ -7,6 +7,7 @@ import type { Slot } from '../ladder/model.ts';
 import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
+import { copyDiscarded, withNeutralisingLoad } from './neutralising-load.ts';
 import { type Part, part } from './report.ts';
 import { copyTree, exchange, settle } from './tree.ts';
 import type { Watermark } from './watermark.ts';
@@ -29,7 +30,7 @@ export const DIRECTORY_DUMP = 'files';
  * partial; a link or device makes it fail. The replaced data is kept until the next load.
  */
 export function directoryData(options: DirectoryOptions): AppData {
-  return {
+  return withNeutralisingLoad({
     describe: () => options.description,
     ...standing(options.standing),
 
@@ -40,7 +41,7 @@ export function directoryData(options: DirectoryOptions): AppData {
       return ok({ parts: [captured], watermark, appMeta: {} });
     },
 
-    async load(clearance, slot, staging, token) {
+    async load(neutralises, clearance, slot, staging, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
       const [staged, place] = [join(staging, DIRECTORY_DUMP), options.locate(slot)];
@@ -51,8 +52,13 @@ export function directoryData(options: DirectoryOptions): AppData {
         await removeTree(incoming);
         const { files, changed } = await copyTree(staged, incoming, { durable: true });
         if (changed.length > 0) return unusable(`${changed.join(', ')} changed while it was loaded`);
+        const done = neutralises ? await neutralise(incoming, options) : ok([]);
+        if (!done.ok) {
+          await removeTree(incoming);
+          return copyDiscarded(slot, done.refusal);
+        }
         await exchange(incoming, place, previous);
-        return ok({ parts: [part.complete('files', files)] });
+        return ok({ parts: [part.complete('files', files)], neutralised: done.value });
       });
     },
 
@@ -61,11 +67,13 @@ export function directoryData(options: DirectoryOptions): AppData {
     async neutraliseAfterLoad(clearance, slot, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
-      const place = options.locate(slot);
-      return answered(place, async () => ok((await options.neutralise?.(place)) ?? []));
+      return neutralise(options.locate(slot), options);
     },
-  };
+  });
 }
+
+const neutralise = (directory: string, options: DirectoryOptions): Promise<Outcome<readonly string[]>> =>
+  answered(directory, async () => ok((await options.neutralise?.(directory)) ?? []));
 
 async function capture(from: string, to: string): Promise<Part> {
   try {

@@ -4,6 +4,7 @@ import { type Clearance, requireSlot } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
 import { guardedChange } from '../operations/guarded.ts';
 import type { AppData, Quiesced } from './app-data.ts';
+import { neutralisingLoadOf } from './neutralising-load.ts';
 import { type Part, requireComplete } from './report.ts';
 
 export interface LoadRequest {
@@ -28,7 +29,8 @@ export interface Loaded {
 
 /**
  * Replaces a slot's data: quiesce, load, neutralise, resume. After a failed load, the slot restarts with its old data.
- * A copy that was loaded but could not be neutralised is never started, because it would send its queued mail.
+ * This package's kinds of data neutralise the copy before it replaces anything. Any other copy that could not be
+ * neutralised is not started, because it would send its queued mail.
  */
 export async function loadInto(request: LoadRequest): Promise<Outcome<Loaded>> {
   const { data, clearance, slot } = request;
@@ -38,7 +40,8 @@ export async function loadInto(request: LoadRequest): Promise<Outcome<Loaded>> {
   if (!stopped.ok) return stopped;
   const token = stopped.value;
   const outcome = await loadAndNeutralise(request, token, step);
-  if (!outcome.ok && outcome.refusal.code === 'copy-not-neutralised') return outcome;
+  const holdsRealData = !outcome.ok && outcome.refusal.code === 'copy-not-neutralised' && !neutralisingLoadOf(data);
+  if (holdsRealData) return outcome;
   const resumed = await step('resume', () => data.resume(clearance, slot, token));
   return outcome.ok && !resumed.ok ? resumed : outcome;
 }
@@ -52,6 +55,11 @@ async function loadAndNeutralise(
 ): Promise<Outcome<Loaded>> {
   const stands = await agreed?.();
   if (stands?.ok === false) return stands;
+  const loadNeutralised = neutralisingLoadOf(data);
+  if (loadNeutralised !== undefined) {
+    const both = await step('load', () => step('neutralise', () => loadNeutralised(clearance, slot, staging, token)));
+    return both.ok ? ifWhole(both.value) : both;
+  }
   const loaded = await step('load', () => data.load(clearance, slot, staging, token));
   if (!loaded.ok) return loaded;
   const { parts } = loaded.value;
@@ -63,6 +71,10 @@ async function loadAndNeutralise(
       refusal('copy-not-neutralised', `${slot.name} holds the copy and was not started: ${reason}`, { detail }),
     );
   }
-  const whole = requireComplete(parts);
-  return whole.ok ? ok({ parts, neutralised: neutralised.value }) : whole;
+  return ifWhole({ parts, neutralised: neutralised.value });
+}
+
+function ifWhole(loaded: Loaded): Outcome<Loaded> {
+  const whole = requireComplete(loaded.parts);
+  return whole.ok ? ok(loaded) : whole;
 }

@@ -207,3 +207,13 @@ test('F2: a neutralising line may hold several statements, and one whose quote n
   assert.deepEqual(valueOf(await both.neutraliseAfterLoad(clearance, qa, token)), ['outbox: 3 rows']);
   assert.equal(sql('qa', 'SELECT count(*) FROM outbox'), '0');
 });
+
+test('a copy that cannot be neutralised never replaces the slot’s data', async () => {
+  make('production', 5);
+  make('qa', 1);
+  sql('production', 'ALTER TABLE outbox RENAME TO mail');
+  valueOf(await data.dump(production, staging));
+  assert.equal(answerOf(await load()), 'copy-not-neutralised');
+  assert.equal(sql('qa', 'SELECT count(*) FROM orders'), '1');
+  assert.equal(sql('postgres', "SELECT count(*) FROM pg_database WHERE datname = 'qa_incoming'"), '0');
+});

@@ -7,6 +7,7 @@ import { load } from '../postgres/dump.ts';
 import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
+import { copyDiscarded, withNeutralisingLoad } from './neutralising-load.ts';
 import {
   inSession,
   POSTGRES_PROGRAMS,
@@ -48,7 +49,7 @@ const MAINTENANCE_DATABASE = 'postgres';
 export function postgresData(options: PostgresOptions): AppData {
   const { locate, programs = POSTGRES_PROGRAMS } = options;
 
-  return {
+  return withNeutralisingLoad({
     describe: () => options.description,
     ...standing(options.standing),
 
@@ -72,7 +73,7 @@ export function postgresData(options: PostgresOptions): AppData {
         }),
       ),
 
-    async load(clearance, slot, staging, token) {
+    async load(neutralises, clearance, slot, staging, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
       const file = join(staging, POSTGRES_DUMP);
@@ -85,8 +86,15 @@ export function postgresData(options: PostgresOptions): AppData {
           const incoming = { ...connection, database: names.incoming };
           await load(programs.pgRestore, { ...reaching(incoming, programs), file });
           const tables = await settled(incoming, programs, names);
+          // The slot's limit and settings could block the load, but the statements may need its search path.
+          if (replaced) await liken(maintenance, names.incoming, names.own);
+          const done = neutralises ? await neutralise(incoming, options) : ok([]);
+          if (!done.ok) {
+            await maintenance.ask(`DROP DATABASE ${quoted(names.incoming)}`);
+            return copyDiscarded(slot, done.refusal);
+          }
           await exchange(maintenance, names, replaced);
-          return ok({ parts: [part.complete('database', tables)] });
+          return ok({ parts: [part.complete('database', tables)], neutralised: done.value });
         }),
       );
     },
@@ -110,23 +118,28 @@ export function postgresData(options: PostgresOptions): AppData {
     async neutraliseAfterLoad(clearance, slot, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
-      return answered(locate(slot), (connection) =>
-        inSession(connection, programs, async (session) => {
-          const done: string[] = [];
-          // Override the database's settings, which are meant for its application.
-          await session.ask('BEGIN READ WRITE');
-          await session.ask('SET LOCAL statement_timeout TO 0');
-          for (const { what, statement } of options.neutralise ?? []) {
-            const changed = (await session.perform(statement)).flatMap((line) => CHANGED.exec(line)?.[1] ?? []);
-            const rows = changed.reduce((sum, count) => sum + Number(count), 0);
-            done.push(`${what}: ${changed.length === 0 ? 'an unknown number of' : rows} rows`);
-          }
-          await session.ask('COMMIT');
-          return ok(done);
-        }),
-      );
+      return neutralise(locate(slot), options);
     },
-  };
+  });
+}
+
+function neutralise(database: PostgresConnection, options: PostgresOptions): Promise<Outcome<readonly string[]>> {
+  const { programs = POSTGRES_PROGRAMS } = options;
+  return answered(database, (connection) =>
+    inSession(connection, programs, async (session) => {
+      const done: string[] = [];
+      // Override the database's settings, which are meant for its application.
+      await session.ask('BEGIN READ WRITE');
+      await session.ask('SET LOCAL statement_timeout TO 0');
+      for (const { what, statement } of options.neutralise ?? []) {
+        const changed = (await session.perform(statement)).flatMap((line) => CHANGED.exec(line)?.[1] ?? []);
+        const rows = changed.reduce((sum, count) => sum + Number(count), 0);
+        done.push(`${what}: ${changed.length === 0 ? 'an unknown number of' : rows} rows`);
+      }
+      await session.ask('COMMIT');
+      return ok(done);
+    }),
+  );
 }
 
 /** The tag of a statement that changed rows. */
@@ -183,11 +196,7 @@ const settled = (incoming: PostgresConnection, programs: PostgresPrograms, { own
 async function exchange(session: PsqlSession, { own, incoming, previous }: Names, replaced: boolean): Promise<void> {
   await session.ask(`DROP DATABASE IF EXISTS ${quoted(previous)}`);
   await session.ask('BEGIN');
-  if (replaced) {
-    // Apply these only now: the slot's limit and settings are meant for its users, and could block the load.
-    await liken(session, incoming, own);
-    await session.ask(`ALTER DATABASE ${quoted(own)} RENAME TO ${quoted(previous)}`);
-  }
+  if (replaced) await session.ask(`ALTER DATABASE ${quoted(own)} RENAME TO ${quoted(previous)}`);
   await session.ask(`ALTER DATABASE ${quoted(incoming)} RENAME TO ${quoted(own)}`);
   await session.ask('COMMIT');
 }

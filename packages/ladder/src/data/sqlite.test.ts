@@ -229,3 +229,12 @@ test('a neutralising line of several statements is run whole, and a failing one 
   assert.deepEqual(valueOf(await both.neutraliseAfterLoad(clearance, qa, token)), ['outbox: 3 rows']);
   assert.equal(query(qa, 'SELECT * FROM outbox').length, 0);
 });
+
+test('a copy that cannot be neutralised never replaces the slot’s data', async () => {
+  make(production, 5);
+  make(qa, 1);
+  query(production, 'ALTER TABLE outbox RENAME TO mail');
+  valueOf(await data.dump(production, staging));
+  assert.equal(answerOf(await load()), 'copy-not-neutralised');
+  assert.deepEqual(query(qa, 'SELECT count(*) AS n FROM orders'), [{ n: 1 }]);
+});

@@ -6,6 +6,7 @@ import type { Slot } from '../ladder/model.ts';
 import { type AppControl, standing } from './app-control.ts';
 import type { AppData } from './app-data.ts';
 import { entitled } from './entitled.ts';
+import { copyDiscarded, withNeutralisingLoad } from './neutralising-load.ts';
 import { part } from './report.ts';
 import {
   BUSY_TIMEOUT_MS,
@@ -42,7 +43,7 @@ export const SQLITE_DUMP = 'database.sqlite';
  * transaction.
  */
 export function sqliteData(options: SqliteOptions): AppData {
-  return {
+  return withNeutralisingLoad({
     describe: () => options.description,
     ...standing(options.standing),
 
@@ -66,7 +67,7 @@ export function sqliteData(options: SqliteOptions): AppData {
       });
     },
 
-    async load(clearance, slot, staging, token) {
+    async load(neutralises, clearance, slot, staging, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
       const [staged, file] = [join(staging, SQLITE_DUMP), options.locate(slot)];
@@ -78,12 +79,14 @@ export function sqliteData(options: SqliteOptions): AppData {
         await discard(incoming);
         try {
           await copyDatabase(staged, incoming);
+          const done = neutralises ? await neutralise(incoming, options) : ok([]);
+          if (!done.ok) return copyDiscarded(slot, done.refusal);
           keepLease(incoming, file);
           await replaceDatabase(incoming, file);
+          return ok({ parts: [part.complete('database', null)], neutralised: done.value });
         } finally {
           await discard(incoming);
         }
-        return ok({ parts: [part.complete('database', null)] });
       });
     },
 
@@ -102,26 +105,29 @@ export function sqliteData(options: SqliteOptions): AppData {
     async neutraliseAfterLoad(clearance, slot, token) {
       const may = entitled(clearance, slot, token);
       if (!may.ok) return may;
-      const file = options.locate(slot);
-      return answered(file, async () => {
-        const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
-        try {
-          database.exec('BEGIN IMMEDIATE');
-          const changes = (): number => Number(database.prepare('SELECT total_changes() AS n').get()?.['n']);
-          const done = (options.neutralise ?? []).map(({ what, statement }) => {
-            const before = changes();
-            // Use `exec`: a prepared statement would run only the first statement of the text.
-            database.exec(statement);
-            return `${what}: ${changes() - before} rows`;
-          });
-          database.exec('COMMIT');
-          return ok(done);
-        } finally {
-          database.close();
-        }
-      });
+      return neutralise(options.locate(slot), options);
     },
-  };
+  });
+}
+
+function neutralise(file: string, options: SqliteOptions): Promise<Outcome<readonly string[]>> {
+  return answered(file, async () => {
+    const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
+    try {
+      database.exec('BEGIN IMMEDIATE');
+      const changes = (): number => Number(database.prepare('SELECT total_changes() AS n').get()?.['n']);
+      const done = (options.neutralise ?? []).map(({ what, statement }) => {
+        const before = changes();
+        // Use `exec`: a prepared statement would run only the first statement of the text.
+        database.exec(statement);
+        return `${what}: ${changes() - before} rows`;
+      });
+      database.exec('COMMIT');
+      return ok(done);
+    } finally {
+      database.close();
+    }
+  });
 }
 
 /** Turns SQLite errors into refusals. The existing data is unchanged. */

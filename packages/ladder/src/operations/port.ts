@@ -16,6 +16,8 @@ export interface WorkloadStore {
   readonly workload: string;
   readonly id: string;
   readonly location: string;
+  /** Set if the workload runs on another machine now. What lies at `location` here is then not its data. */
+  readonly elsewhere?: string;
 }
 
 /** What a release is made of. */

@@ -5,13 +5,13 @@ import type { AppData } from '../data/app-data.ts';
 import { type Part, part } from '../data/report.ts';
 import type { Ladder, Slot } from '../ladder/model.ts';
 import { parseLadder } from '../ladder/parse.ts';
-import type { ReleaseOperations } from '../operations/port.ts';
+import type { ReleaseOperations, WorkloadStore } from '../operations/port.ts';
 import type { Floorless } from '../registry/floorless.ts';
 import { createRegistry, loadOver, missingFloor, type SlotRegistry, withoutFloor } from '../registry/registry.ts';
 import { dataAt } from './data.ts';
 import { readBytes, realPath } from './files.ts';
 import { type Floor, type Floors, floorOf, keptAt } from './floor.ts';
-import { storesLeftOut } from './left-out.ts';
+import { storesLeftOut, whyNotHere } from './left-out.ts';
 import { parsePlaces } from './parse.ts';
 import type { FleetPlace, PlacesFile, RunsPlace } from './schema.ts';
 import { accountConfig } from './service-account.ts';
@@ -86,6 +86,13 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     return known;
   };
 
+  /** Only a fleet knows its stores. */
+  async function storesOf(slot: Slot): Promise<Outcome<readonly WorkloadStore[]>> {
+    if (place(slot)?.runs?.kind !== 'idunn') return ok([]);
+    const running = await operations(slot);
+    return running.ok ? ((await running.value.stores?.(slot)) ?? ok([])) : running;
+  }
+
   return ok({
     registry: registry.value,
     hasBaseline: floor.value.baselines.length > 0,
@@ -96,17 +103,18 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     async data(slot) {
       const at = place(slot)?.data;
       if (at === undefined) return missing(slot, 'data');
+      const stores = await storesOf(slot);
+      const moved = stores.ok ? whyNotHere(at, stores.value) : null;
+      if (moved !== null) return refused(moved);
       if (at.standstill !== 'sleep') return ok(dataAt(at, null));
       const running = await operations(slot);
       return running.ok ? ok(dataAt(at, running.value)) : running;
     },
     async leftOut(slot) {
-      const { runs, data } = place(slot) ?? {};
-      if (runs?.kind !== 'idunn' || data === undefined) return [];
-      const running = await operations(slot);
-      const stores = running.ok ? await running.value.stores?.(slot) : running;
-      if (stores?.ok === false) return [part.unknown('other stores', stores.refusal.reason)];
-      return storesLeftOut(data, stores?.value ?? []);
+      const data = place(slot)?.data;
+      if (data === undefined) return [];
+      const stores = await storesOf(slot);
+      return stores.ok ? storesLeftOut(data, stores.value) : [part.unknown('other stores', stores.refusal.reason)];
     },
   });
 }

@@ -1,19 +1,35 @@
 import { Readable } from 'node:stream';
 import { digestSchema as digest } from '@idunn/authority';
+import type { ScrubOrder } from '@idunn/host';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
+import type { AnyPlan, ReleaseProgress } from '@idunn/release';
+import { plan as shownPlan } from '@idunn/schemas/plan';
 import { z } from 'zod';
-import { done, list, name, object, outcome, anyPlan as plan, sourceFacts, text } from './common-shapes.ts';
+import {
+  byName,
+  done,
+  list,
+  name,
+  object,
+  outcome,
+  anyPlan as plan,
+  plan as servicePlan,
+  sourceFacts,
+  state,
+  text,
+  typed,
+} from './common-shapes.ts';
 import { aboutPlan, type CallRows, ofTarget } from './row.ts';
 import { fromReadable, type RemoteStreams, type ServedStreams } from './streams.ts';
 import { sendUpload, serveUpload } from './uploads.ts';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
-/** What the bytes of an upload are: a Git pack, a prebuilt file, or the archive of another fleet's build. */
+/** What the bytes of an upload are: a Git pack, a prebuilt file, a project's image, or the archive of a build. */
 const upload = z.union([
   object({ kind: z.literal('commit'), tags: list(text).exactOptional() }),
   object({ kind: z.literal('artifact') }),
+  object({ kind: z.literal('image'), id: digest }),
   object({ kind: z.literal('build'), statement: text, provenance: text, builders: list(text) }),
 ]);
 export type UploadKind = z.infer<typeof upload>;
@@ -37,13 +53,36 @@ export interface TransferPort {
   upload(plan: UploadSubject, what: UploadKind, bytes: Bytes, signal: AbortSignal): Promise<Outcome<'kept'>>;
   /** The archive of a release's files. */
   download(target: string, release: Digest): Promise<Outcome<Bytes>>;
+  /** The archive of an image that a Compose project has built. */
+  image(target: string, id: Digest): Promise<Outcome<Bytes>>;
+  /** A scrubbed copy of a backup. The caller reads or destroys the stream. */
+  scrubbed(order: ScrubOrder, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<Readable>>;
 }
 
-/** `upload` and `download` answer the id of a stream. That of an upload takes the bytes, then gives the outcome. */
+/** All but `prepare` answer the id of a stream. That of an upload takes the bytes, then gives the outcome. */
 export interface CarriedTransfers extends Pick<TransferPort, 'prepare'> {
   upload(plan: UploadSubject, what: UploadKind): Promise<Outcome<string>>;
   download(target: string, release: Digest): Promise<Outcome<string>>;
+  image(target: string, id: Digest): Promise<Outcome<string>>;
+  scrubbed(order: ScrubOrder, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<string>>;
 }
+
+const scrubOrder = typed<ScrubOrder>(
+  object({
+    file: text,
+    plan: servicePlan,
+    release: digest,
+    scrub: z.union([list(text), z.literal(false)]).optional(),
+    neutralise: list(object({ what: text, statement: text })),
+    uploads: z.boolean(),
+    owner: object({ target: name, state }).optional(),
+    project: object({
+      container: text.optional(),
+      environment: byName(text),
+      secrets: shownPlan.shape.launch.shape.secrets,
+    }).optional(),
+  }),
+);
 
 export const transferRows: CallRows<CarriedTransfers> = {
   prepare: {
@@ -57,17 +96,35 @@ export const transferRows: CallRows<CarriedTransfers> = {
     about: (one) => ('schema' in one ? aboutPlan(one) : ofTarget(one.target)),
   },
   download: { args: z.tuple([name, digest]), answer: outcome(text), about: ofTarget },
+  image: { args: z.tuple([name, digest]), answer: outcome(text), about: ofTarget },
+  scrubbed: {
+    args: z.tuple([scrubOrder]),
+    answer: outcome(text),
+    // The copy's databases get staging's passwords.
+    about: ({ plan: live, file, project }) => ({
+      ...aboutPlan(live),
+      backups: [file],
+      optionalSecrets: project?.secrets ?? [],
+    }),
+    long: 'own',
+  },
 };
+
+async function served(streams: ServedStreams, read: () => Promise<Outcome<Bytes>>): Promise<Outcome<string>> {
+  const open = streams.opener();
+  const bytes = await read();
+  if (!bytes.ok) return bytes;
+  const { value } = bytes;
+  return ok(open(fromReadable(value instanceof Readable ? value : Readable.from(value, { objectMode: false }))));
+}
 
 /** Runs in the agent. */
 export const serveTransfers = (port: TransferPort, streams: ServedStreams): CarriedTransfers => ({
   prepare: (...asked) => port.prepare(...asked),
   upload: async (asked, what) => ok(serveUpload(streams, (...sent) => port.upload(asked, what, ...sent))),
-  async download(target, release) {
-    const open = streams.opener();
-    const archive = await port.download(target, release);
-    return archive.ok ? ok(open(fromReadable(Readable.from(archive.value, { objectMode: false })))) : archive;
-  },
+  download: (...asked) => served(streams, () => port.download(...asked)),
+  image: (...asked) => served(streams, () => port.image(...asked)),
+  scrubbed: (...asked) => served(streams, () => port.scrubbed(...asked)),
 });
 
 /** The daemon's end. A transfer throws `MachineSilent` if the connection is lost. */
@@ -81,5 +138,15 @@ export const remoteTransfers = (calls: CarriedTransfers, streams: RemoteStreams)
   async download(target, release) {
     const opened = await calls.download(target, release);
     return opened.ok ? ok(streams.read(opened.value)) : opened;
+  },
+  async image(target, id) {
+    const opened = await calls.image(target, id);
+    return opened.ok ? ok(streams.read(opened.value)) : opened;
+  },
+  async scrubbed(...asked) {
+    const opened = await calls.scrubbed(...asked);
+    if (!opened.ok) return opened;
+    const bytes = Readable.from(streams.read(opened.value), { objectMode: false });
+    return ok(bytes.on('close', () => streams.close(opened.value)));
   },
 });

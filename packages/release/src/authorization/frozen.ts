@@ -24,9 +24,17 @@ export function verifyAuthorization({ fleet: own, target, source }: AnyPlan): Ou
   return refused(refusal('ref-not-admitted', reason));
 }
 
-/** Checks that a build is the one that the plan's authorization names, if it names one. */
-export function checkAuthorizedBuild({ target, source, prebuilt }: AnyPlan, build: Digest): Outcome<'admitted'> {
+/** Checks that a build is the one that the plan's promotion or authorization names, if it names one. */
+export function checkAuthorizedBuild(
+  { target, source, prebuilt, promoted }: AnyPlan,
+  build: Digest,
+): Outcome<'admitted'> {
   const { authorization, commit } = source;
+  if (promoted !== undefined && promoted.build !== build) {
+    const reason = `${target} has another recipe or other inputs than ${promoted.from}, so it cannot take that build.`;
+    const remedy = `Give both bindings the same [source], or build it anew: idunn up ${target} --ref ${commit}`;
+    return refused(refusal('authorization-build-mismatch', reason, { remedy }));
+  }
   const named = authorization?.build ?? null;
   // Nothing ties prebuilt bytes to a commit, so an authorization for the commit alone would admit any bytes.
   if (authorization !== null && named === null && prebuilt !== undefined) {

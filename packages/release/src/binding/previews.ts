@@ -41,10 +41,18 @@ const previews = z.strictObject({
   private_images: z.array(repository).max(64).optional(),
 });
 
+/** `[copy]` of a staging service: how `idunn ladder copy` scrubs production's data. */
+const copy = previews
+  .pick({ scrub: true, neutralise: true, container: true })
+  .extend({ uploads: z.boolean().default(true) });
+
 export type PreviewSettings = z.infer<typeof previews>;
 
 export const previewShape = {
   previews: previews.optional(),
   /** Idunn writes this into the bindings of a preview and its parts. Such a service runs code that nobody reviewed. */
   preview_of: target.optional(),
+  /** `idunn ladder add` writes this: the service or part of production that this one is the staging of. */
+  staging_of: target.optional(),
+  copy: copy.optional(),
 } as const;

@@ -53,6 +53,8 @@ export interface CarriedBuilds {
     specs: readonly ArtifactSpec[],
     heldLayers?: readonly ArtifactFile[],
   ): Promise<Outcome<Digest | null>>;
+  /** Deletes an imported build. */
+  forget?(build: Digest): Promise<void>;
 }
 
 /** Exports and imports builds between fleets, as bytes. */
@@ -156,6 +158,11 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
       const text = await readFile(join(kept(build), STATEMENT), 'utf8').catch(absentAsNull);
       const statement = text === null ? null : statementOf(jsonOf(text));
       return statement === null ? null : takenOf(statement);
+    },
+
+    async forget(build) {
+      // The statement goes first, so that a half-deleted build counts as absent.
+      for (const path of [join(kept(build), STATEMENT), kept(build)]) await removeTree(path);
     },
 
     directoryOf: async (build) => ((await exportedTarget(kept(build))) === null ? null : kept(build)),

@@ -57,6 +57,8 @@ export interface Plan {
   readonly roots?: RootFolders;
   /** The service that this one is a preview of. Nobody has reviewed a preview's code. */
   readonly previewOf?: string;
+  /** The service that this one is the staging of. */
+  readonly stagingOf?: string;
   readonly state: StateContract | null;
   /** Omitted if the recipe has no migration and the binding permits no transition. */
   readonly transition?: TransitionContract;
@@ -86,6 +88,8 @@ export interface Plan {
   readonly cacheClearedBy?: string;
   /** In a rollback under other domains: the earlier release, whose files are used without a build. */
   readonly filesFrom?: Digest;
+  /** The build of a staging service, whose files are used without a build. */
+  readonly promoted?: { readonly from: string; readonly build: Digest };
   /** Omitted if the steps build the artifacts. */
   readonly prebuilt?: PrebuiltContract;
   /** Omitted if the source is a commit. */

@@ -32,8 +32,8 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
     faults.push(better === undefined ? fault : { ...fault, remedy: better });
   };
 
-  // A preview deploys production's recipe under a name of its own.
-  if (recipe.target !== binding.target && binding.preview_of === undefined) {
+  // A preview or a staging deploys production's recipe under a name of its own.
+  if (recipe.target !== binding.target && (binding.preview_of ?? binding.staging_of) === undefined) {
     not(
       ['target'],
       ['target'],

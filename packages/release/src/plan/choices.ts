@@ -1,4 +1,4 @@
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { admitsPrebuilt, type PrebuiltTable } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { ArtifactSpec } from '../model/plan.ts';
@@ -28,11 +28,13 @@ const waysOf = ({ upload, urls }: PrebuiltTable): string =>
  * plain `up` changes nothing, and changed settings need no second upload.
  */
 export function withChoices<P extends AnyPlan>(
-  plan: P,
+  compiled: P,
   binding: Binding,
   choices: BuildChoices,
   served: AnyPlan | null,
 ): Outcome<P> {
+  const { promoted } = choices;
+  const plan = promoted === undefined ? compiled : { ...compiled, promoted };
   if (plan.prebuilt === undefined) {
     const cacheClearedBy = choices.clearCache ?? served?.cacheClearedBy;
     const pinned = withPinnedImages(plan, choices, served);
@@ -45,7 +47,7 @@ export function withChoices<P extends AnyPlan>(
     const reason = `The recipe of ${plan.target} has no artifact ${unknown.id}; it has ${ids.join(', ')}.`;
     return refused(refusal('prebuilt-missing', reason));
   }
-  const earlier = prebuiltIn(served, plan).filter(({ url }) => admitsPrebuilt(binding.prebuilt, url));
+  const earlier = prebuiltIn(promoted ? null : served, plan).filter(({ url }) => admitsPrebuilt(binding.prebuilt, url));
   const artifacts = ids.flatMap((id) => {
     const [now, before] = [brought, earlier].map((list) => list.find((one) => one.id === id));
     return (now?.sha256 === before?.sha256 ? before : (now ?? before)) ?? [];
@@ -77,9 +79,10 @@ export function whyIncomplete(plan: AnyPlan): Refusal | null {
   return refusal('prebuilt-missing', reason, { remedy });
 }
 
-/**
- * True if no artifact was supplied and the authorization names a build. Another fleet's export of that build may be
- * here.
- */
-export const awaitsCarriedBuild = ({ source, prebuilt }: AnyPlan): boolean =>
-  prebuilt?.artifacts.length === 0 && (source.authorization?.build ?? null) !== null;
+/** The build that a plan must come to, by a promotion or by its authorization. */
+export const namedBuild = ({ promoted, source }: Pick<AnyPlan, 'promoted' | 'source'>): Digest | null =>
+  promoted?.build ?? source.authorization?.build ?? null;
+
+/** True if no artifact was supplied and the plan names a build, whose files may be here. */
+export const awaitsCarriedBuild = (plan: AnyPlan): boolean =>
+  plan.prebuilt?.artifacts.length === 0 && namedBuild(plan) !== null;

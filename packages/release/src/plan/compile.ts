@@ -197,6 +197,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     bindingDigest: bound.digest,
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
     ...built,
+    ...(binding.staging_of !== undefined && { stagingOf: binding.staging_of }),
     ...(binding.preview_of !== undefined && { previewOf: binding.preview_of, runners: Object.fromEntries(confined()) }),
     steward: compileSteward(binding),
     ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),

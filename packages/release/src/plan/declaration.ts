@@ -54,15 +54,15 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
 export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>
   dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
 
-/** Whether both belong to one preview, or both to none. */
+/** Whether both belong to one preview or staging, or both to none. */
 export const isSamePreview = (one: Binding, other: Binding): boolean => previewOf(one) === previewOf(other);
 
 /** Whether both are in the region, or both stay on this machine. Otherwise one could move away from the other. */
 export const isSameScope = (one: Binding, other: Binding): boolean =>
   (one.region === undefined) === (other.region === undefined);
 
-const previewOf = ({ preview_of: production, part_of: app, target }: Binding): string | null =>
-  production === undefined ? null : (app ?? target);
+const previewOf = ({ preview_of, staging_of, part_of: app, target }: Binding): string | null =>
+  (preview_of ?? staging_of) === undefined ? null : (app ?? target);
 
 const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
 

@@ -90,7 +90,7 @@ function differsOnlyInText(one: AnyPlan, other: AnyPlan): boolean {
 
 const withoutDomains = (plan: AnyPlan, variables: readonly string[]): Digest =>
   digestJson({
-    ...pick(plan, (key) => !['health', 'bindingDigest', 'filesFrom'].includes(key)),
+    ...pick(plan, (key) => !['health', 'bindingDigest', 'filesFrom', 'promoted'].includes(key)),
     route: restOf(plan.route),
     launch: { ...plan.launch, environment: pick(plan.launch?.environment, (name) => !variables.includes(name)) },
     source: { ...plan.source, selection: null },

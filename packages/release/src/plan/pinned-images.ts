@@ -22,9 +22,9 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
   const before = choices.clearCache === undefined ? projectOf(served?.launch) : null;
   const restored = choices.restored && commitOfVersion(choices.restored.version) === commit ? choices.restored : null;
   const chosen = { ...(restored && byTag(project, restored.images)), ...choices.images };
-  const pinnedImages = { ...(before && keptPins(before, project)), ...chosen };
+  const pinnedImages = { ...(before && keptPins(before, project)), ...project.pinnedImages, ...chosen };
   const stillFresh = served?.source.commit === commit ? (before?.freshPins ?? []) : [];
-  const freshPins = [...new Set([...stillFresh, ...Object.keys(chosen)])];
+  const freshPins = [...new Set([...stillFresh, ...(project.freshPins ?? []), ...Object.keys(chosen)])];
   // A preview has only production's pins, so that each ends when production's does.
   const hasOwnPins = plan.previewOf === undefined && Object.keys(pinnedImages).length > 0;
   const pinned = hasOwnPins ? { ...project, pinnedImages, freshPins } : project;
@@ -34,11 +34,14 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
   const known = restored === null ? inherited : markOfVersion(restored.version);
   // What follows the `+` only marks new values of secrets.
   const clearedBy = choices.clearCache ?? served?.cacheClearedBy?.split('+')[0] ?? '';
-  const imagesMark = known ?? digestJson([sourcesOf(pinned), clearedBy]).slice(-MARK_DIGITS);
+  const imagesMark =
+    choices.promoted?.build.slice(-MARK_DIGITS) ??
+    known ??
+    digestJson([sourcesOf(pinned), clearedBy]).slice(-MARK_DIGITS);
   return { ...plan, launch: { ...plan.launch, manager: { ...pinned, imagesMark } } };
 }
 
-/** A preview runs the images that production runs, for the tags that both name. The engine's tags may be older. */
+/** A preview or a staging runs production's images, for the tags that both name. The engine's tags may be older. */
 export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | undefined): P {
   const project = projectOf(plan.launch);
   const { pinnedImages, freshPins = [] } = projectOf(production?.launch) ?? {};

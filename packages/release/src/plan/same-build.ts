@@ -22,9 +22,10 @@ export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean
   return isSame && !asksForRebuild(plan, earlier);
 }
 
-/** A binding edit that changes no setting is how an operator forces a rebuild. */
+/** A binding edit that changes no setting is how an operator forces a rebuild. In a staging, it may be `[copy]`. */
 export const asksForRebuild = (plan: AnyPlan, earlier: AnyPlan): boolean =>
   earlier.filesFrom === undefined &&
+  plan.stagingOf === undefined &&
   plan.bindingDigest !== earlier.bindingDigest &&
   variablesOf(plan) === variablesOf(earlier) &&
   withoutVariables(plan) === withoutVariables(earlier);
@@ -39,4 +40,5 @@ const withoutVariables = (plan: AnyPlan): string =>
     bindingDigest: null,
     unasked: null,
     filesFrom: null,
+    promoted: null,
   });

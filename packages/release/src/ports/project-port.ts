@@ -18,6 +18,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly takeOver?: string;
   /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */
   readonly isPreview?: true;
+  /** Production has the ports of the compose file, so its staging runs without them. */
+  readonly skipsUngrantedPorts?: true;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];

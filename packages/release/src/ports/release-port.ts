@@ -43,6 +43,7 @@ export interface BuildChoices {
   /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` that each service ran on it. */
   readonly restored?: { readonly version: string; readonly images: Readonly<Record<string, string>> };
   readonly prebuilt?: readonly PrebuiltArtifact[];
+  readonly promoted?: NonNullable<AnyPlan['promoted']>;
   /** Pins the newest versions of the tools, also for later plans. */
   readonly updateTools?: true;
   /** A Compose project may stop mounting a volume that holds data. */

@@ -1,4 +1,4 @@
-import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LastBuild } from '../cache/last-build.ts';
 import { projectOf } from '../model/project.ts';
 import type { AnyPlan } from '../model/site.ts';
@@ -24,7 +24,7 @@ export interface Reuse {
 export const reusedNote = (why: string) => ({ step: 'cache', text: `reused the build: ${why}` });
 
 /**
- * Puts the files of an earlier build into the stage, so that no step runs: the build that the authorization names, the
+ * Puts the files of an earlier build into the stage, so that no step runs: the promoted or authorized build, the
  * serving one if only variables change, or the target's last one if the steps would get the same inputs.
  */
 export async function reuseBuild(
@@ -42,6 +42,13 @@ export async function reuseBuild(
   };
   const named = plan.source.authorization?.build ?? null;
   if (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan)) return ok({ carried: null });
+  if (plan.promoted !== undefined) {
+    const { from, build } = plan.promoted;
+    const placed = await place(build, reusedNote(`it comes from ${from}`));
+    if (!placed.ok || placed.value.carried !== null) return placed;
+    const remedy = `Promote again. To build the commit anew, run idunn up ${plan.target} --no-cache.`;
+    return refused(refusal('build-export-missing', `The build of ${from} is not on ${plan.machine}.`, { remedy }));
+  }
   if (named !== null) return place(named, { step: 'carried build', text: named });
   if (plan.steps.length === 0) return ok({ carried: null });
   const earlier = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));

@@ -101,6 +101,7 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
   }
   await ports.stages.discard(stage);
   await ports.prebuilt.forget(plan);
+  if (plan.promoted !== undefined) await ports.builds.forget?.(plan.promoted.build);
   return ok({ ...abridged(release.value), stepsMs });
 }
 

@@ -135,8 +135,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const unstaged = checkStages(compiled.value, bound, policy.value);
     if (unstaged.length > 0) return refusedFaults(unstaged);
     const served = (await ports.served(target))?.plan ?? null;
-    const { previewOf } = compiled.value;
-    const production = previewOf === undefined ? null : await ports.served(previewOf);
+    const original = compiled.value.previewOf ?? bound.binding.staging_of;
+    const production = original === undefined ? null : await ports.served(original);
     const chosen = withChoices(withPinsOf(compiled.value, production?.plan), bound.binding, choices, served);
     if (!chosen.ok) return chosen;
     // A package's trust was already checked when it was resolved.

@@ -3,6 +3,7 @@ import { type Digest, ON_WINDOWS, type Outcome } from '@idunn/kernel';
 import { isWorthSharing } from '../adapters/install-files.ts';
 import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
+import { namedBuild } from '../plan/choices.ts';
 import type { StageId, TreeListener } from '../ports/source-port.ts';
 import { ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { targetOf } from '../source/stage-paths.ts';
@@ -89,11 +90,11 @@ const overlap = (left: string, right: string): boolean => isWithin(left, right) 
  * The paths that the step cache looks at in the stage. `null` if the build needs its whole tree: a step runs in it, a
  * step reads what another one made, or a carried build replaces it.
  */
-function pathsOfSteps({ steps, source }: AnyPlan): readonly string[] | null {
-  if (ON_WINDOWS || (source.authorization?.build ?? null) !== null) return null;
+function pathsOfSteps(plan: AnyPlan): readonly string[] | null {
+  if (ON_WINDOWS || namedBuild(plan) !== null) return null;
   const paths: string[] = [];
   const made: string[] = [];
-  for (const { cache, cwd } of steps) {
+  for (const { cache, cwd } of plan.steps) {
     if (cache === undefined) return null;
     const own = [...cache.inputs, ...cache.outputs, posix.join(cwd, 'binding.gyp')];
     if (own.some((path) => made.some((output) => overlap(path, output)))) return null;

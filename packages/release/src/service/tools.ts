@@ -41,7 +41,8 @@ export async function compileWithTools(
   const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
   if (!checked.ok || asked.length === 0) return checked;
   const last = (await ports.served(target))?.plan;
-  const known = [...(last?.tools ?? []), ...(await toolsOfProduction(ports, inputs))];
+  const staged = choices?.promoted && (await ports.served(choices.promoted.from))?.plan.tools;
+  const known = [...(last?.tools ?? []), ...(staged ?? []), ...(await toolsOfProduction(ports, inputs))];
   const [pins, network] = [choices?.updateTools ? 'newest' : 'kept', networkOf(inputs.binding.binding)] as const;
   const provided = await machine.provideTools({ target, asked, known, pins, network, progress, onInstall }, signal);
   if (!provided.ok) return provided;
@@ -55,12 +56,12 @@ export async function compileWithTools(
   return compiled.ok ? ok(withTools(compiled.value, tools, hasCompiler)) : compiled;
 }
 
-/** A preview and its servers start on production's pins, so they test its versions and wait for no registry. */
+/** A preview or a staging starts on production's pins, so it tests those versions and waits for no registry. */
 export async function toolsOfProduction(
   ports: Pick<ReleaseServicePorts, 'served'>,
   { fleet, binding }: Pick<PlanInputs, 'fleet' | 'binding'>,
 ): Promise<PinnedTool[]> {
-  const app = binding.binding.preview_of;
+  const app = binding.binding.preview_of ?? binding.binding.staging_of;
   if (app === undefined) return [];
   const targets = [app, ...(fleet.parts?.get(app) ?? []).map(({ target }) => target)];
   const served = await Promise.all(targets.map((target) => ports.served(target)));

@@ -80,6 +80,13 @@ const deployments = {
   ),
   getMove: get('/v1/targets/:target/move', 'The latest move to another machine of the fleet', 'serviceMove'),
   moveService: post('/v1/targets/:target/move', 'Move an app with its data', 'serviceMoveRequest', 'serviceMove'),
+  changeStaging: post(
+    '/v1/targets/:target/staging',
+    'Add, promote or fill a staging',
+    'stagingRequest',
+    'stagingEvent',
+    { as: 'application/x-ndjson' },
+  ),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

@@ -81,6 +81,7 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
 }
 
 function choicesOf({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
+  if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
   if (request.kind === 'up' && request.images !== undefined) return { choices: { images: request.images } };
   if (request.kind !== 'up' || (request.artifacts ?? request.noCache ?? request.newState) === undefined) return {};
   const prebuilt = (request.artifacts ?? []).map((artifact) => ({ ...artifact, broughtBy: actor }));

@@ -97,6 +97,7 @@ export function requestOf(
         ref: command.ref,
         ...(command.artifacts === undefined ? {} : { artifacts: command.artifacts }),
         ...(command.images === undefined ? {} : { images: command.images }),
+        ...(command.promoted === undefined ? {} : { promoted: command.promoted }),
         ...(command.movesWith === undefined ? {} : { movesWith: command.movesWith }),
         ...(command.noCache === undefined ? {} : { noCache: true }),
         ...(command.newState === undefined ? {} : { newState: true }),

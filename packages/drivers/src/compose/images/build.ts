@@ -21,6 +21,7 @@ import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, removeImage, runsAlike, tagImage } from './engine.ts';
 import { entryOf, type ImageEntry, type ImageList, readImageList, registryDigest } from './list.ts';
 import { builtName, heldName, repositoryOf } from './names.ts';
+import { argsOf } from './promoted.ts';
 import { obtainImage } from './pull.ts';
 import { imageSource } from './source.ts';
 import { contextsOf, readFacts, stagedPath, stagedSection, withDeclaredArgs } from './stage.ts';
@@ -149,7 +150,8 @@ async function buildGroup(
   for (const [at, build] of group.entries()) {
     const image = await takeBuilt(work, nameOf(build), before[at]?.ok ? before[at].value : null);
     if (!image.ok) return image;
-    for (const service of build.services) images.set(service, entryOf(image.value, { name: null, pulledAs: null }));
+    const entry = entryOf(image.value, { name: null, pulledAs: null, ...argsOf(build.section) });
+    for (const service of build.services) images.set(service, entry);
   }
   return ok('done');
 }

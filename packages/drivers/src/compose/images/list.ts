@@ -13,6 +13,8 @@ const entry = z.object({
   pulledAs: z.string().nullable(),
   /** The `platform` of the service. One digest may stand for the images of several. */
   platform: z.exactOptional(z.string()),
+  /** For a built image that got arguments: a digest of them. */
+  args: z.exactOptional(z.string()),
   volumes: z.array(z.string()),
   ports: z.array(z.int()),
 });
@@ -32,7 +34,7 @@ export async function readImageList(
 /** Describes an image. Without `pulledAs`, no registry is known to have it, so Idunn keeps its layers. */
 export function entryOf(
   { Id, Config }: EngineImage,
-  origin: Pick<ImageEntry, 'name' | 'pulledAs' | 'platform'>,
+  origin: Pick<ImageEntry, 'name' | 'pulledAs' | 'platform' | 'args'>,
 ): ImageEntry {
   const ports = Object.keys(Config?.ExposedPorts ?? {}).flatMap((port) => /^(\d+)(?:\/tcp)?$/.exec(port)?.[1] ?? []);
   const volumes = Object.keys(Config?.Volumes ?? {}).sort();

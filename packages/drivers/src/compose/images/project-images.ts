@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Digest, messageOf, type Outcome } from '@idunn/kernel';
+import { Readable } from 'node:stream';
+import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { releaseDirectory, writeDurably } from '@idunn/release';
 import { hexOf } from '../../runtime/containers/store/blobs.ts';
@@ -8,7 +9,7 @@ import { keepImage } from '../../runtime/containers/store/keep.ts';
 import { ImageStore } from '../../runtime/containers/store/store.ts';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
-import { hasContainers, inspectImage, listImages, removeImage } from './engine.ts';
+import { hasContainers, inspectImage, listImages, loadImage, removeImage } from './engine.ts';
 import { type ImageEntry, readImageList } from './list.ts';
 import { imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile, pulledNames } from './pull.ts';
@@ -69,6 +70,27 @@ export class ProjectImages {
   updateStore(): Promise<void> {
     this.#storing = this.#storing.then(() => this.#update()).catch((error: unknown) => this.#warn(error));
     return this.#storing;
+  }
+
+  /** The archive of an image of the target's releases that no registry has, for `load` on another machine. */
+  async archive(target: string, id: Digest): Promise<Outcome<AsyncIterable<Uint8Array>>> {
+    await this.updateStore();
+    const isOwn = (await this.#used()).get(target)?.some((image) => image.id === id) === true;
+    const archive = isOwn ? await this.#store.archive(id) : null;
+    if (archive !== null) return ok(archive);
+    const remedy = `Check the free disk space, and run idunn up ${target} --no-cache.`;
+    return refused(refusal('image-unavailable', `Idunn has no copy of the image ${id} of ${target}.`, { remedy }));
+  }
+
+  /** Only an image with the sealed id counts (I2). */
+  async load(id: Digest, archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { engine } = this.#context;
+    const loaded = await loadImage(engine, Readable.from(archive, { objectMode: false }), signal);
+    if (!loaded.ok) return loaded;
+    const image = await inspectImage(engine, id);
+    if (!image.ok || image.value !== null) return image;
+    const remedy = 'Check the free disk space, and that docker info names the same storage driver on both machines.';
+    return refused(refusal('image-unavailable', `The engine did not load ${id}: ${loaded.value.trim()}`, { remedy }));
   }
 
   async close(): Promise<void> {

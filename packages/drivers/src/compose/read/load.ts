@@ -21,11 +21,11 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
   const reading = { target, tree, project, values: values.value };
   const read = await readModel(context, reading, signal);
   if (!read.ok) return read;
-  // The router publishes the plan's TCP ports and no others, whatever the model says today.
+  // The router publishes the plan's TCP ports, and the engine the other granted ones, whatever the model says today.
   const judged = judgeModel(launch.isolated ? withoutGrants(read.value) : read.value, {
     grants: launch.isolated ? PREVIEW_GRANTS : project.grants,
     trackedAt: (path) => trackedAt(tree, path),
-    isReplaced: ({ protocol }) => protocol === 'tcp',
+    isReplaced: () => true,
   });
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);

@@ -14,7 +14,7 @@ import { invalid } from './config.ts';
 import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
-import { type Publication, publicationsOf } from './grants/ports.ts';
+import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles } from './paths.ts';
 import { warningsOf } from './warnings.ts';
@@ -90,13 +90,17 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   });
 }
 
-export const judgeFor = (
+export function judgeFor(
   order: ProjectOrder,
   model: ComposeModel,
   website: Website,
   trackedAt: TrackedAt,
-): GrantJudgement =>
-  judgeModel(model, { grants: order.grants, trackedAt, isReplaced: isReplacedFor(order, model, website) });
+): GrantJudgement {
+  const { grants, skipsUngrantedPorts = false } = order;
+  const isRouted = isReplacedFor(order, model, website);
+  const isReplaced = (port: Publication): boolean => isRouted(port) || (skipsUngrantedPorts && !openedBy(port, grants));
+  return judgeModel(model, { grants, trackedAt, isReplaced });
+}
 
 /** The route takes the place of the website's own port, and of any port at the route's address. */
 function isReplacedFor({ routeAddresses }: ProjectOrder, model: ComposeModel, website: Website) {

@@ -62,7 +62,7 @@ async function scrubAndPack(
   orThrow(await runArchiver({ kind: 'trim-project', ...trim }, archiver));
   if (dumps.length > 0) await loadCopy(job, dumps);
   const file = join(work, 'scrubbed.tar.gz');
-  const facts = { ...scrubbedFacts(manifest), project: { images: {}, unprotected: [], frozenMs: null } };
+  const facts = { ...scrubbedFacts(manifest, job.owner), project: { images: {}, unprotected: [], frozenMs: null } };
   await placePrivate(file, '');
   orThrow(await runArchiver({ kind: 'pack-exact', copy: root, file, facts }, archiver));
   return file;

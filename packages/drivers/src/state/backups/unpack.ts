@@ -27,6 +27,7 @@ import { RESERVE_BYTES } from '../copy/stores.ts';
 import { CREATE_TABLES, HAS_TABLES, INSERT_ROW } from '../sqlite-lease/tables.ts';
 import { type ArchiveEntry, type BackupManifest, type EntryDetails, withWarnings } from './manifest.ts';
 import { readArchive } from './read-archive.ts';
+import { schemaIn } from './schema-in.ts';
 import { backedUpStores } from './stores.ts';
 
 /** Unpacks a backup into a new private directory, and checks its digest, its databases and that it fits the state. */
@@ -125,14 +126,6 @@ export function oddStore(to: string, state: StateContract): string | null {
     }
   }
   return null;
-}
-
-/** A schema is by default named after its service, so another service's `shop/1` is this one's `staging/1`. */
-export function schemaIn({ stateId, schema, accepts }: StateContract, backup: BackupManifest): string {
-  const { stateSchema, target } = backup;
-  if (backup.stateId === stateId || accepts.includes(stateSchema) || !stateSchema.startsWith(`${target}/`))
-    return stateSchema;
-  return schema.split('/', 1).join() + stateSchema.slice(target.length);
 }
 
 /** Why a backup cannot become this state; `null` if it can. Its fleet and its machine do not matter. */

@@ -13,7 +13,8 @@ import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } 
 import type { StateContract } from '@idunn/release';
 import { type ArchiveEntry, type BackupManifest, STATE, withWarnings } from '../backups/manifest.ts';
 import { readArchive } from '../backups/read-archive.ts';
-import { oddStore, schemaIn, whyNoRoom, whyUnfit } from '../backups/unpack.ts';
+import { schemaIn } from '../backups/schema-in.ts';
+import { oddStore, whyNoRoom, whyUnfit } from '../backups/unpack.ts';
 import { writeSparse } from '../copy/sparse.ts';
 import { metadataIn } from './headers.ts';
 import { applyMetadata, type Metadata, makeFifo } from './metadata.ts';

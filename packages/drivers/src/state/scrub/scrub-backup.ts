@@ -3,13 +3,21 @@ import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { inLocalContainer, isServerKind, type Plan, type PreviewSettings, type ProjectOrder } from '@idunn/release';
+import {
+  inLocalContainer,
+  isServerKind,
+  type Plan,
+  type PreviewSettings,
+  type ProjectOrder,
+  type StateContract,
+} from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { placePrivate } from '../../system/files.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
 import { RESTING, restingRange } from '../../system/user/id-range.ts';
 import type { BackupFacts, BackupManifest } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
+import { schemaIn } from '../backups/schema-in.ts';
 import { stateOf } from '../backups/stores.ts';
 import type { MigrationDeps } from '../migration/deps.ts';
 import { serverFor } from '../store/stores.ts';
@@ -22,6 +30,8 @@ export interface ScrubRequest extends Pick<PreviewSettings, 'scrub' | 'neutralis
   readonly plan: Plan;
   readonly release: Digest;
   readonly progress: (text: string) => void;
+  /** Makes the result a backup of this service. Otherwise it stays one of production. */
+  readonly owner?: { readonly target: string; readonly state: StateContract };
   /** For a Compose project: the container in which `scrub` runs, if not the website's, and the preview's variables. */
   readonly project?: Pick<PreviewSettings, 'container'> & Pick<ProjectOrder, 'environment' | 'secrets'>;
 }
@@ -83,17 +93,22 @@ async function scrubAndPack(deps: MigrationDeps, job: Job): Promise<Outcome<stri
   const trimmed = await runArchiver({ kind: 'trim', copy, state, keepsUploads: uploads, ...draft }, context);
   if (!trimmed.ok) return trimmed;
   if (dumpName !== undefined) await rename(dump, join(copy, dumpName));
-  const [file, facts] = [join(work, 'scrubbed.tar.gz'), scrubbedFacts(manifest)];
+  const [file, facts] = [join(work, 'scrubbed.tar.gz'), scrubbedFacts(manifest, job.owner)];
   await placePrivate(file, '');
   const packed = await runArchiver({ kind: 'pack', copy, file, facts }, context);
   return packed.ok ? ok(file) : packed;
 }
 
 /** Leaves out the findings, which name files, and the counts, which are those before the scrub. */
-export function scrubbedFacts(manifest: BackupManifest): BackupFacts {
+export function scrubbedFacts(manifest: BackupManifest, owner: ScrubRequest['owner']): BackupFacts {
   const { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores } = manifest;
   const about = { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores };
-  return { ...about, reason: null, flaws: [] };
+  const owned = owner && {
+    target: owner.target,
+    stateId: owner.state.stateId,
+    stateSchema: schemaIn(owner.state, manifest),
+  };
+  return { ...about, ...owned, reason: null, flaws: [] };
 }
 
 /** Runs the statements and the command. A server's `dump` is then replaced by one of the scrubbed database. */

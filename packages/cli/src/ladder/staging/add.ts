@@ -1,0 +1,71 @@
+import { type Answer, answered } from '@idunn/client';
+import type { CommonOptions, Context } from '../../context.ts';
+import { deploy } from '../../deploy/up.ts';
+import { saveDomains } from '../../domains/domain.ts';
+import type { Environment } from '../../edge/environment.ts';
+import { EXIT } from '../../exit.ts';
+import { reject } from '../../follow/submit.ts';
+import { addMachineBySsh } from '../../machines/add-server.ts';
+import { grantOnMachine } from '../../machines/grant.ts';
+import { hostOf } from '../../remote/host.ts';
+import { printLines } from '../../render/print.ts';
+import { table } from '../../render/table.ts';
+import { inFleet } from '../../secrets/secret.ts';
+import { requestStaging, type StagingResult } from './request.ts';
+
+interface AddStagingOptions extends CommonOptions {
+  readonly on?: string;
+  readonly domain?: string;
+  readonly agreeToTerms?: true;
+  readonly yes?: true;
+}
+
+/** `idunn ladder add NAME`. Each step is safe to repeat. */
+export const addStaging = (
+  environment: Environment,
+  service: string,
+  name: string,
+  options: AddStagingOptions,
+): Promise<number> =>
+  inFleet(environment, options, async (context) => {
+    const target = `${service}-${name}`;
+    const added = await prepare(context, service, name, options);
+    if (!added.ok) return reject(context, target, added.refusal);
+    const { domain, ...rest } = options;
+    const { exit } = await deploy(context, { target, ref: added.value.commit }, { kind: 'other' }, rest);
+    if (exit !== EXIT.done || context.json) return exit;
+    const next = [
+      [`  idunn up ${target}`, `deploys a new commit to ${name}`],
+      [`  idunn ladder promote ${name} production`, 'deploys that same build to production'],
+      [`  idunn ladder copy production ${name}`, 'gives it a scrubbed copy of production’s data'],
+      ...(domain === undefined ? [[`  idunn domain add ${target} DOMAIN`, 'gives it a public address']] : []),
+    ];
+    printLines(environment.out, ['', 'Next:', ...table(next)]);
+    return exit;
+  });
+
+/** Makes all that the first deployment needs: the machine, the bindings, the domain and the machine's powers. */
+async function prepare(
+  context: Context,
+  service: string,
+  name: string,
+  options: AddStagingOptions,
+): Promise<Answer<StagingResult>> {
+  const { on, domain } = options;
+  // A misspelled service must not cost an installation.
+  const known = await context.client.status(service);
+  if (!known.ok) return known;
+  const host = on !== undefined && /[@:]/.test(on) ? hostOf(on) : null;
+  const machine = host === null ? answered({ name: on }) : await addMachineBySsh(context, host, { yes: options.yes });
+  if (!machine.ok) return machine;
+  const added = await requestStaging(context, service, { action: 'add', name, machine: machine.value.name });
+  if (!added.ok) return added;
+  if (domain !== undefined) {
+    const saved = await saveDomains(context, `${service}-${name}`, { add: [domain] }, { ...options, restart: false });
+    if (!saved.ok) return saved;
+    const lacking = saved.value.dns.flatMap(({ verdict, detail }) => (verdict === 'here' ? [] : detail));
+    if (!context.json) printLines(context.environment.err, lacking);
+  }
+  const granted = await grantOnMachine(context, added.value.machine, added.value.services, options);
+  return granted.ok ? added : granted;
+}

@@ -1,0 +1,99 @@
+// `idunn ladder promote` and `idunn ladder copy`, for a staging of `idunn ladder add`.
+import { type Answer, answered, type CommandRequest, declined } from '@idunn/client';
+import { type CommonOptions, type Context, refuse, show } from '../../context.ts';
+import { liveCommit } from '../../deploy/ref.ts';
+import { printUrls } from '../../deploy/urls.ts';
+import { openClone } from '../../edge/clone.ts';
+import type { Environment } from '../../edge/environment.ts';
+import { EXIT, exitOfOutcome } from '../../exit.ts';
+import { followTransaction } from '../../follow/follow.ts';
+import { reject } from '../../follow/submit.ts';
+import { dialogueOf, stopped } from '../../project/questions.ts';
+import { short } from '../../render/format.ts';
+import { printLines } from '../../render/print.ts';
+import { inFleet } from '../../secrets/secret.ts';
+import { requestStaging, type StagingResult } from './request.ts';
+
+const PRODUCTION = 'production';
+
+interface StagingMove {
+  readonly action: 'promote' | 'copy';
+  readonly service: string;
+  readonly from: string;
+  readonly to: string;
+}
+
+interface StagingMoveOptions extends CommonOptions {
+  readonly yes?: true;
+  readonly dryRun?: true;
+}
+
+export async function promoteOrCopy(
+  environment: Environment,
+  move: StagingMove,
+  options: StagingMoveOptions,
+): Promise<number> {
+  const { action, service, from, to } = move;
+  const [name, upper] = action === 'promote' ? [from, to] : [to, from];
+  if (upper !== PRODUCTION || name === PRODUCTION) {
+    return refuse(environment, options.json ?? false, {
+      code: 'staging-refused',
+      reason: 'without a ladder file, builds move only to production, and data only from there',
+      remedy: 'Run idunn ladder promote NAME production, or idunn ladder copy production NAME.',
+    });
+  }
+  const staging = `${service}-${name}`;
+  const changed = action === 'promote' ? service : staging;
+  return inFleet(environment, options, async (context) => {
+    const commit = await liveCommit(context, staging);
+    const forward = action === 'promote' && commit !== null ? await checkForward(context, service, commit) : null;
+    if (forward?.ok === false) return reject(context, changed, forward.refusal);
+    const step =
+      action === 'promote'
+        ? `Deploy the build of ${staging}${commit === null ? '' : ` (${short(commit)})`} to ${service}`
+        : `Replace the data of ${staging} by a scrubbed copy of that of ${service}`;
+    const plan = { schema: 'idunn.ladder-plan/v1', steps: [step], refusal: commit === null ? 'staging-refused' : null };
+    const lines = [`${step}.`, ...(commit === null ? [`This would be refused: ${staging} does not serve.`] : [])];
+    if (options.dryRun) return show(context, Promise.resolve(answered(plan)), () => lines);
+    // Without a live commit, the daemon says what is missing.
+    const agreed = commit === null ? undefined : await dialogueOf(environment, options)?.confirm(`${step}?`, true);
+    const isAgreed = agreed === undefined || (agreed.ok && agreed.value);
+    const begun = isAgreed
+      ? await requestStaging(context, service, { action, name, commit: commit ?? undefined })
+      : stopped();
+    if (!begun.ok) return reject(context, changed, begun.refusal);
+    const exit = await followAll(context, begun.value.commands);
+    if (exit !== EXIT.done || context.json) return exit;
+    const done = action === 'promote' ? `runs the build of ${staging}` : `has a copy of the data of ${service}`;
+    printLines(environment.out, [`${changed} ${done}.`]);
+    await printUrls(context, [changed]);
+    return exit;
+  });
+}
+
+/** A fix that went straight to production must not be taken back unnoticed. Only a clone knows the history. */
+async function checkForward(context: Context, service: string, commit: string): Promise<Answer<null>> {
+  const [live, clone] = [await liveCommit(context, service), await openClone(context.environment.directory, commit)];
+  if (live === null || !clone.ok || !(await clone.value.isBehind(live))) return answered(null);
+  const remedy = 'Run git pull, and deploy that to staging first. In a shallow clone, run git fetch --unshallow.';
+  return declined('staging-refused', `${service} runs ${short(live)}, and staging is behind that commit`, remedy);
+}
+
+/** Returns the exit code of the first command that failed. The daemon runs the later ones all the same. */
+async function followAll(context: Context, commands: StagingResult['commands']): Promise<number> {
+  let first: number = EXIT.done;
+  for (const { kind, target, operationId, transaction, subject } of commands) {
+    const request: CommandRequest = {
+      target,
+      operationId,
+      ...(kind === 'up' ? { kind, ref: subject } : kind === 'down' ? { kind } : { kind, file: subject ?? '' }),
+    };
+    const exit = exitOfOutcome(await followTransaction(context, { request, target, transaction }, { isQuiet: true }));
+    if (exit === EXIT.going) {
+      printLines(context.environment.err, [`The daemon goes on. idunn status ${target} shows it.`]);
+      return exit;
+    }
+    if (first === EXIT.done) first = exit;
+  }
+  return first;
+}

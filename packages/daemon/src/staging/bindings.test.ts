@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { serverBinding } from '@idunn/init';
+import { type BindingDocument, parseBinding } from '@idunn/release';
+import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
+import { stagingOrder } from './bindings.ts';
+import { whyOtherBuild } from './differences.ts';
+
+function parsed(text: string): BindingDocument {
+  const bound = parseBinding(text, '/fleet/bindings/x.toml');
+  assert.ok(bound.ok, JSON.stringify(bound));
+  return bound.value;
+}
+
+const START = `schema = "idunn.binding/v1"
+target = "shop"
+[source]
+push = true
+minimum_revision = "${'a'.repeat(40)}"
+[state]
+root = "/srv/shop"
+`;
+const SHOP = parsed(`${START}
+[runner.build]
+kind = "host-native"
+environment = { NPM_TOKEN = { secret = "npm" }, API = "/v1" }
+[workload]
+user = "shop"
+[link]
+redis = { service = "shop-redis", port = 6379 }
+[environment]
+REDIS_HOST = "{dependency-host:redis}"
+QUEUE_URL = "redis://127.0.0.1:6379/1"
+EMAIL_HOST = "localhost"
+MEDIA = "/srv/shop/media"
+OTHER = "/srv/shopping"
+STRIPE_KEY = { secret = "stripe" }
+[endpoint]
+[route]
+listen = { host = "0.0.0.0", port = 443 }
+names = ["shop.example.org"]
+tls = { acme = true }
+`);
+const REDIS = parsed(
+  serverBinding({ app: 'shop', kind: 'redis', version: null, stateRoot: '/srv/r', port: 16_379 }).text,
+);
+
+/** The staging of an app, which comes last, and of its parts. */
+function staged(app: BindingDocument, ...parts: BindingDocument[]): GeneratedBinding[] {
+  const bindings = new Map([app, ...parts].map((one) => [one.binding.target, one]));
+  const members = [...bindings.keys()].map((from, at) => {
+    const target = from.replace('shop', 'shop-qa');
+    return { target, from, server: null, user: target, root: `/srv/${target}`, port: 9_000 + at };
+  });
+  const order = stagingOrder({ app, bindings, members, standIn: () => 'random' }, { node: undefined, isRoot: true });
+  const generated = previewBindings(order, (target) => `/fleet/bindings/${target}.toml`);
+  assert.ok(generated.ok, JSON.stringify(generated));
+  return generated.value;
+}
+
+test('a staging has its own servers, user and data, and nothing that leads to production', () => {
+  const [redis, app] = staged(SHOP, REDIS);
+  assert.ok(redis && app);
+  const { staging_of, preview_of, link, route, workload, environment, source } = app.bound.binding;
+  assert.deepEqual([staging_of, preview_of, workload.user, source.push], ['shop', undefined, 'shop-qa', true]);
+  assert.deepEqual([link?.['redis']?.service, redis.bound.binding.part_of], ['shop-qa-redis', 'shop-qa']);
+  assert.deepEqual([route?.listen, route?.names], [{ host: '127.0.0.1', port: 9_000 }, []]);
+  assert.deepEqual([app.missing, app.random], [['QUEUE_URL', 'EMAIL_HOST'], ['STRIPE_KEY']]);
+  assert.deepEqual(
+    ['QUEUE_URL', 'MEDIA', 'OTHER', 'REDIS_HOST'].map((name) => environment[name]),
+    ['', '/srv/shop-qa/media', '/srv/shopping', SHOP.binding.environment['REDIS_HOST']],
+  );
+});
+
+test('a project’s staging gets no port, path or network of production', () => {
+  const grants = '["root", "port:0.0.0.0:25", "host-path:/data", "external-network:proxy", "cap:NET_ADMIN"]';
+  const [app] = staged(parsed(`${START}[compose]\ngrants = ${grants}`));
+  assert.deepEqual(app?.bound.binding.compose?.grants, ['root', 'cap:NET_ADMIN']);
+});
+
+test('a new staging builds as production does, and a changed build variable stops the promotion', () => {
+  const text = staged(SHOP, REDIS)[1]?.bound.document.text ?? '';
+  const why = (staging: string) =>
+    whyOtherBuild(
+      { ...parsed(staging), plan: { target: 'shop-qa', runners: {} } },
+      { ...SHOP, plan: { target: 'shop', runners: {} } },
+    );
+  assert.equal(why(text), null);
+  assert.match(why(text.replace('"/v1"', '"/test"'))?.reason ?? '', /other values than shop: API/);
+});

@@ -1,0 +1,104 @@
+// A staging's bindings are a preview's, without the confinement: its code is reviewed, and its build goes live. Pure.
+import { digestJson } from '@idunn/kernel';
+import { type Binding, type BindingDocument, isStaticBinding, serverStoreOf } from '@idunn/release';
+import { type BindingCopy, mapValues, type PreviewOrder, pick, unlessEmpty } from '../previews/bindings.ts';
+import type { PreviewMember } from '../previews/record.ts';
+import type { SecretSource } from '../previews/variables.ts';
+import { stagingText } from './text.ts';
+import { withoutProduction } from './variables.ts';
+
+/** Grants by which a project reaches no port, data or network of production. */
+const HARMLESS_GRANT =
+  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key):|host-path:\/etc\/(?:localtime|timezone)\b)/;
+
+export interface StagingPlace {
+  /** An agent, or `undefined` for the daemon's own machine. */
+  readonly node: string | undefined;
+  /** Whether the daemon can give a server a user of its own. */
+  readonly isRoot: boolean;
+}
+
+type Production = Omit<PreviewOrder, 'settings' | 'source' | 'route' | 'variant'>;
+
+export const withheldGrants = ({ compose, workload }: Binding): readonly string[] => [
+  ...(compose?.grants.filter((grant) => !HARMLESS_GRANT.test(grant)) ?? []),
+  ...workload.mount.map(({ source }) => source),
+  ...workload.devices,
+];
+
+export function stagingOrder(production: Production, place: StagingPlace): PreviewOrder {
+  const { target, route } = production.app.binding;
+  // Production's visitors come by a domain, so a bare port must not open staging to everybody.
+  const isPrivate = route === undefined || route.names.length > 0 || route.tls !== undefined;
+  const host = isPrivate ? '127.0.0.1' : route.listen.host;
+  return {
+    ...production,
+    settings: { environment: {}, workers: true },
+    source: {},
+    route: { listen: { host, port: production.members[0]?.port }, password: route?.password },
+    variant: {
+      textOf: (table) => stagingText(target, table),
+      adapt: (copy, member, from) => adapted(copy, member, from, { ...place, app: target }),
+    },
+  };
+}
+
+function adapted(
+  copy: BindingCopy,
+  member: PreviewMember,
+  from: BindingDocument,
+  { node, isRoot, app }: StagingPlace & { readonly app: string },
+): BindingCopy {
+  const [{ binding }, written] = [from, from.document.value];
+  /** The preview's table with these keys of production's, and with `more`. */
+  const extended = (name: string, keys: string, more: object = {}): unknown =>
+    copy.table[name] && unlessEmpty({ ...Object(copy.table[name]), ...pick(written[name], keys), ...more });
+  const { runner, secrets } = buildOf(from);
+  const { environment, missing } = withoutProduction(Object(copy.table['environment']), {
+    links: Object.keys(Object(copy.table['link'])),
+    hasContainers: binding.compose !== undefined,
+    roots: binding.state && { from: binding.state.root, to: member.root },
+  });
+  const hasUser = member.from === null ? isRoot : binding.workload.user !== undefined;
+  const ofProcess = {
+    ...pick(written, 'process'),
+    rehearsal: written['rehearsal'],
+    workload: extended('workload', 'driver relax', {
+      user: hasUser ? member.user : undefined,
+      workers: binding.workload.workers,
+      single_process: binding.workload.single_process || undefined,
+    }),
+    state: extended('state', 'backup_on_deploy', {
+      id: serverStoreOf(binding.state) && `staging-${digestJson(member.target).slice(-8)}`,
+    }),
+    environment: unlessEmpty(environment),
+  };
+  const table = {
+    ...copy.table,
+    ...pick(written, 'prebuilt'),
+    preview_of: undefined,
+    staging_of: member.from ?? app,
+    node,
+    source: extended('source', 'push push_max_bytes poll'),
+    runner,
+    compose: extended('compose', '', { grants: binding.compose?.grants.filter((one) => HARMLESS_GRANT.test(one)) }),
+    route: extended('route', '', { internal: undefined }),
+    ...(!isStaticBinding(binding) && ofProcess),
+  };
+  return { ...copy, table, secrets: { ...copy.secrets, ...secrets }, missing: [...copy.missing, ...missing] };
+}
+
+/** Staging's build goes live in production, so its steps get all that production's get. No program sees those. */
+function buildOf({ binding, document }: BindingDocument) {
+  const secrets: Record<string, SecretSource> = {};
+  const runner = mapValues(binding.runner, ({ environment }, name) => ({
+    ...Object(document.value['runner'])[name],
+    environment: mapValues(environment, (value) => {
+      if (typeof value === 'string') return value;
+      const secret = `access.${value.secret}`.slice(0, 100);
+      secrets[secret] = { kind: 'access', secret: value.secret };
+      return { secret };
+    }),
+  }));
+  return { runner: unlessEmpty(runner), secrets };
+}

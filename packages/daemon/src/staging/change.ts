@@ -1,0 +1,56 @@
+import { existsSync } from 'node:fs';
+import type { StagingEvent, StagingRequest } from '@idunn/client';
+import { type Outcome, ok } from '@idunn/kernel';
+import { isFromGit } from '@idunn/release';
+import type { ApiParts } from '../api/deps.ts';
+import { admitBindings } from '../fleet/admit-bindings.ts';
+import { asRefused } from '../machines/refusals.ts';
+import { bindingFileOf } from '../previews/members.ts';
+import { builtLast } from '../verify/dossier.ts';
+import { addStaging } from './add.ts';
+import { copyDown } from './copy.ts';
+import { promote } from './promote.ts';
+import { cannot, machineOf, membersOf, type StagingWork } from './work.ts';
+
+const ACTIONS = { add: addStaging, promote, copy: copyDown } as const;
+
+/** Finds a service and its staging, and carries the request out. */
+export async function changeStaging(
+  parts: ApiParts,
+  service: string,
+  request: StagingRequest,
+  caller: Pick<StagingWork, 'by' | 'signal' | 'progress'>,
+): Promise<Outcome<StagingEvent>> {
+  const { action, name } = request;
+  if (parts.drafting === undefined) return cannot('This daemon writes no bindings.', 'Use ladder files.');
+  const { context, drivers } = parts.drafting;
+  const target = `${service}-${name}`;
+  for (const one of existsSync(bindingFileOf({ context }, target)) ? [service, target] : [service]) {
+    const read = await admitBindings(context, one);
+    if (!read.ok) return read;
+  }
+  const { bindings } = context.fleet.last.fleet;
+  const [app, staging] = [bindings.get(service), bindings.get(target)?.binding];
+  const owner = app?.binding.staging_of ?? app?.binding.preview_of ?? app?.binding.part_of;
+  if (owner !== undefined) return cannot(`${service} belongs to ${owner}.`, `Add: --service ${owner}`);
+  const live = await builtLast(context.store, service);
+  if (app === undefined || live === null)
+    return cannot(`${service} has never served.`, `Run idunn up ${service} first.`);
+  if (name === 'production' || (staging !== undefined && staging.staging_of !== service))
+    return cannot(`The name ${name} is taken, and is no staging of ${service}.`, 'Choose another name, such as qa.');
+  if (staging === undefined && action !== 'add')
+    return cannot(`${service} has no environment ${name}.`, `Run idunn ladder add ${name} first.`);
+
+  const work = { context, drivers, parts, ...caller, request, app, live, target };
+  const done = await ACTIONS[action](work).catch(asRefused);
+  if (!done.ok) return done;
+  const { plan } = (await builtLast(context.store, target)) ?? live;
+  const members = membersOf(work);
+  return ok({
+    schema: 'idunn.staging/v1',
+    services: members.map((one) => one.target),
+    machine: machineOf(work, members[0]?.node),
+    commit: isFromGit(app.binding.source) ? plan.source.commit : null,
+    ...done.value,
+  });
+}

@@ -1,0 +1,103 @@
+// Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
+
+import type { Readable } from 'node:stream';
+import { lastServed } from '@idunn/authority';
+import { openScrubbed, type ScrubOrder } from '@idunn/host';
+import { type Outcome, ok, refused } from '@idunn/kernel';
+import { type Binding, isFromGit, isStaticPlan, type StateContract } from '@idunn/release';
+import { BackupKeeper } from '../backups/manager.ts';
+import { backupSettings } from '../backups/settings.ts';
+import { partsWithData } from '../fleet/apps.ts';
+import { resultOf } from '../new-service/add.ts';
+import { bindingFileOf } from '../previews/members.ts';
+import { projectScrub } from '../previews/project.ts';
+import { readRecord } from '../records.ts';
+import { builtLast } from '../verify/dossier.ts';
+import { tooOld } from './carry.ts';
+import { cannot, membersOf, queue, type StagingChange, type StagingWork } from './work.ts';
+
+type CopySettings = NonNullable<Binding['copy']>;
+
+const EXAMPLE = `[copy]
+neutralise = [{ what = "addresses", statement = "UPDATE users SET email = concat(id, '@x.test')" }]`;
+
+const namesScrub = (settings: CopySettings | undefined): settings is CopySettings =>
+  settings !== undefined && (settings.scrub !== undefined || settings.neutralise.length > 0);
+
+export async function copyDown(work: StagingWork): Promise<Outcome<StagingChange>> {
+  const { context, app, target, progress } = work;
+  const from = app.binding.target;
+  const staged = (await builtLast(context.store, target))?.plan;
+  if (staged === undefined) return cannot(`${target} has never served.`, `Run idunn up ${target} first.`);
+  if (isStaticPlan(staged) || staged.state === null) return cannot(`${target} keeps no data.`, 'Nothing needs a copy.');
+  const { backups } = work.drivers.hosts.on(staged.machine);
+  if (backups?.write === undefined) return tooOld(staged.machine);
+  const scrubbed = await scrubbedBackup(work, staged.state);
+  if (!scrubbed.ok) return scrubbed;
+  progress(`Sending the copy to ${target}`);
+  const { location } = backupSettings(target, membersOf(work)[0]);
+  const file = await backups.write(location, scrubbed.value).finally(() => scrubbed.value.destroy());
+  if (!file.ok) return file;
+  // The restore starts nothing while staging is down. The deployment then migrates the data, as production's will.
+  const commands = await queue(
+    work,
+    [
+      { kind: 'down', target },
+      { kind: 'restore', target, file: file.value },
+      { kind: 'up', target, ref: isFromGit(app.binding.source) ? staged.source.commit : null },
+    ],
+    `a copy of the data of ${from}`,
+  );
+  if (!commands.ok) return commands;
+  // After a crash the file stays, as an ordinary backup of staging.
+  void resultOf(work.parts.engine, commands.value.find(({ kind }) => kind === 'restore')?.transaction ?? '')
+    .then(() => backups.remove(target, file.value))
+    .catch((err: unknown) => context.log.warn({ err, part: 'backups' }, `${file.value} was not deleted`));
+  const leftOut = partsWithData(context.fleet.last.fleet, from).map((part) => part.target);
+  const notes = [
+    ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
+    ...(app.binding.compose ? ['Redis, and any database that the scrub did not change, start empty.'] : []),
+  ];
+  return ok({ commands: commands.value, notes });
+}
+
+/** Both the backup and the scrub happen on the machine on which production runs now. */
+async function scrubbedBackup(work: StagingWork, state: StateContract): Promise<Outcome<Readable>> {
+  const { context, drivers, parts, live, target, by, signal, progress } = work;
+  const { plan, release } = live;
+  if (isStaticPlan(plan) || plan.state === null)
+    return cannot(`${plan.target} keeps no data.`, 'Nothing needs a copy.');
+  const [settings, bindingFile] = [membersOf(work)[0]?.copy, bindingFileOf(work, target)];
+  if (!namesScrub(settings)) {
+    const others = 'Or name a command there, as scrub = ["bin/scrub"]. scrub = false copies the data as it is.';
+    const reason = `Nothing says how to scrub the data for ${target}, which could then write to real customers.`;
+    return cannot(reason, `Add lines like these to ${bindingFile}:\n${EXAMPLE}\n${others}`);
+  }
+  const record = await readRecord(context.store, 'target', plan.target);
+  const served = record && record.down?.left !== true && lastServed(record);
+  if (!served) return cannot(`${plan.target} has left this machine.`, 'Add a staging where it runs now.');
+  // I13
+  const permitted = parts.engine.releases.permit(served.build);
+  if (!permitted.ok) return permitted;
+  const keeper = new BackupKeeper(context, drivers, parts.engine);
+  const taking = { target: plan.target, version: null, by };
+  const backup = await keeper.forPreview(taking, signal, () => progress(`Backing up ${plan.target}`));
+  if (!backup.ok) return backup;
+  const { container: _, ...scrub } = settings;
+  const order: ScrubOrder = {
+    file: backup.value.file,
+    plan,
+    release,
+    owner: { target, state },
+    ...scrub,
+    ...projectScrub(work, target, settings),
+  };
+  const note = ({ text }: { readonly text: string }): void => progress(text);
+  const agent = drivers.hosts.agentOf(plan.machine);
+  const scrubbed = await (agent === null
+    ? openScrubbed(drivers.hosts.local, order, signal, note)
+    : (agent.transfers?.scrubbed(order, signal, note) ?? tooOld(plan.machine)));
+  if (scrubbed.ok || scrubbed.refusal.code !== 'scrub-failed') return scrubbed;
+  const remedy = `${target} keeps its own data. Correct [copy] in ${bindingFile}, and copy again.`;
+  return refused({ ...scrubbed.refusal, remedy });
+}

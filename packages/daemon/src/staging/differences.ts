@@ -1,0 +1,51 @@
+import { type AnyPlan, type Binding, projectOf } from '@idunn/release';
+
+export interface PromotionSide {
+  readonly binding: Pick<Binding, 'runner'>;
+  readonly plan: Pick<AnyPlan, 'target' | 'launch' | 'tools' | 'runners'>;
+}
+
+/** These say where a machine has its programs and how it downloads, and do not end up in a build. */
+const OF_MACHINE = /^(?:PATH|npm_config_nodedir)$|_PROXY$/i;
+
+/** Why staging's build is not the one that production would make; `null` if nothing speaks against it. Pure. */
+export function whyOtherBuild(
+  staging: PromotionSide,
+  production: PromotionSide,
+): { readonly reason: string; readonly remedy: string } | null {
+  const [from, to] = [staging.plan.target, production.plan.target];
+  const [own, theirs] = [buildVariables(staging), buildVariables(production)];
+  // The binding may have changed since the build.
+  for (const [name, value] of Object.values(staging.plan.runners).flatMap((one) => Object.entries(one.environment)))
+    if (typeof own.get(name) === 'string') own.set(name, value);
+  const names = [...new Set([...own.keys(), ...theirs.keys()])].filter((name) => own.get(name) !== theirs.get(name));
+  if (names.length > 0) {
+    const reason = `${from} builds with other values than ${to}: ${names.join(', ')}.`;
+    return { reason, remedy: `Give both the same values in [runner], and run idunn up ${from}.` };
+  }
+  const tool = staging.plan.tools?.find(({ name, asked, version }) =>
+    production.plan.tools?.some((one) => one.name === name && one.asked === asked && one.version !== version),
+  );
+  if (tool !== undefined) {
+    const reason = `${from} was built with ${tool.name} ${tool.version}, and ${to} has another version.`;
+    return { reason, remedy: 'Run idunn up with --update-tools for both.' };
+  }
+  const { services = [], pinnedImages = {} } = projectOf(staging.plan.launch) ?? {};
+  const updated = Object.entries(projectOf(production.plan.launch)?.pinnedImages ?? {}).find(
+    ([tag, pin]) => services.some(({ image }) => image === tag) && pinnedImages[tag] !== pin,
+  );
+  if (updated === undefined) return null;
+  return {
+    reason: `${to} has taken another ${updated[0]} since ${from} was deployed.`,
+    remedy: `Run idunn up ${from}.`,
+  };
+}
+
+/** A secret counts only by being there. */
+const buildVariables = ({ binding }: PromotionSide): Map<string, string | null> =>
+  new Map(
+    Object.values(binding.runner)
+      .flatMap(({ environment }) => Object.entries(environment))
+      .filter(([name]) => !OF_MACHINE.test(name))
+      .map(([name, value]) => [name, typeof value === 'string' ? value : null]),
+  );

@@ -1,0 +1,27 @@
+import { keyOf } from '@idunn/init';
+import { tomlOf } from '../domains/edit.ts';
+
+type Entry = readonly [key: string, value: unknown];
+
+/** Each entry of these has a table of its own. */
+const NAMED: ReadonlySet<string> = new Set(['runner', 'interpreter', 'network', 'secret', 'link', 'process']);
+
+const isTable = ([, value]: Entry): boolean => typeof value === 'object' && !Array.isArray(value);
+const lineOf = ([key, value]: Entry): string => `${keyOf(key)} = ${tomlOf(value)}\n`;
+const entriesOf = (table: unknown): readonly Entry[] => Object.entries(Object(table));
+const sectionOf = (name: string, table: unknown): string => `\n[${name}]\n${entriesOf(table).map(lineOf).join('')}`;
+
+/** Lays a binding out as `init` does, with one line for each setting, because people and commands edit it later. */
+export function stagingText(app: string, binding: object): string {
+  // This drops the keys without a value.
+  const entries = entriesOf(JSON.parse(JSON.stringify(binding)));
+  const sections = entries
+    .filter(isTable)
+    .flatMap(([name, table]) =>
+      NAMED.has(name)
+        ? entriesOf(table).map(([key, one]) => sectionOf(`${name}.${keyOf(key)}`, one))
+        : sectionOf(name, table),
+    );
+  const header = `# A staging of ${app}. Written by idunn ladder add, and yours to change: docs/guides/ladder.md.\n`;
+  return [header, ...entries.filter((entry) => !isTable(entry)).map(lineOf), ...sections].join('');
+}

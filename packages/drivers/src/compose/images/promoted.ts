@@ -1,0 +1,45 @@
+// Checks that the images of a staging service are those that production would have built and pulled.
+import { type Digest, digestJson, type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Plan, PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
+import type { ComposeContext } from '../context.ts';
+import { loadProject } from '../read/load.ts';
+import { type BuildSection, buildsOf, textAt } from './builds.ts';
+import { type ImageEntry, readImageList } from './list.ts';
+import { ensureImages } from './sealed.ts';
+import { withDeclaredArgs } from './stage.ts';
+
+export const argsOf = ({ args = {} }: BuildSection): Pick<ImageEntry, 'args'> =>
+  Object.keys(args).length === 0 ? {} : { args: digestJson(args) };
+
+/** Variables can reach an image through its name or a build argument. Staging's values must not go live that way. */
+export async function checkPromotedImages(
+  context: ComposeContext,
+  { target, launch, source, promoted }: Plan,
+  release: Digest,
+  signal: AbortSignal,
+): Promise<Outcome<unknown>> {
+  const tree = context.artifactPath(release, PROJECT_ARTIFACTS.tree);
+  const images = await ensureImages(context, { target, release, launch }, signal);
+  if (!images.ok) return images;
+  const loaded = await loadProject(context, { target, launch, tree }, signal);
+  if (!loaded.ok) return loaded;
+  const { model, variables } = loaded.value;
+  const differs = (what: string): Outcome<never> =>
+    refused(
+      refusal('compose-invalid', `${promoted?.from} has ${what} than ${target} would.`, {
+        remedy: `Give both the same values, or build it anew: idunn up ${target} --ref ${source.commit}`,
+      }),
+    );
+  const sealed = (await readImageList(context, release)) ?? {};
+  const isLone = projectOf(launch)?.dockerfile !== undefined;
+  for (const { services, section: written } of buildsOf(model)) {
+    const section = isLone ? await withDeclaredArgs(tree, written, variables) : written;
+    if (argsOf(section).args !== sealed[services[0]]?.args)
+      return differs(`built ${services[0]} with other arguments (${Object.keys(section.args ?? {}).join(', ')})`);
+  }
+  for (const [service, definition] of Object.entries(model.services)) {
+    const name = sealed[service]?.name;
+    if (name && name !== textAt(definition, 'image')) return differs(`pulled another image for ${service}`);
+  }
+  return images;
+}

@@ -1,0 +1,41 @@
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+import { problem } from './common.ts';
+
+export const stagingRequest = z.strictObject({
+  ...reasonShape,
+  action: z.enum(['add', 'promote', 'copy']),
+  /** The environment. Its service is SERVICE-NAME. */
+  name: z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,47}[a-z0-9])?$/),
+  /** For `add`. It defaults to production's. */
+  machine: z.string().min(1).max(255).optional(),
+  /** For `promote`: the commit that the caller saw in staging. */
+  commit: z.string().max(64).optional(),
+});
+export type StagingRequest = z.infer<typeof stagingRequest>;
+
+const begun = z.object({
+  kind: z.enum(['down', 'restore', 'up']),
+  target: z.string(),
+  operationId: z.string(),
+  transaction: z.string(),
+  /** The backup of a restore, or the commit of a deployment. */
+  subject: z.string().nullable(),
+});
+
+export const stagingEvent = z.discriminatedUnion('schema', [
+  z.object({ schema: z.literal('idunn.staging-progress/v1'), text: z.string() }),
+  z.object({
+    schema: z.literal('idunn.staging/v1'),
+    /** Staging's service, and then its parts. */
+    services: z.array(z.string()).readonly(),
+    machine: z.string(),
+    /** What staging runs, or should run first. `null` for a ready-made image. */
+    commit: z.string().nullable(),
+    /** The commands that the daemon has queued, in their order. */
+    commands: z.array(begun).readonly(),
+    notes: z.array(z.string()).readonly(),
+  }),
+  problem,
+]);
+export type StagingEvent = z.infer<typeof stagingEvent>;
