@@ -1,16 +1,11 @@
 // Two daemons in network namespaces of their own, and a clone whose commits are pushed.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { appendFile, chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { appendFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
-import { createClient } from '@idunn/client';
-import { endFleet } from '../../scripts/lib/end-fleet.mjs';
 import { commitAll } from '../../scripts/lib/ghostlight-source.mjs';
 import { IDUNN } from './lib/fleet.ts';
-import { startMinio } from './lib/minio.ts';
-import { makeNetwork } from './lib/network.ts';
+import { plainRegion } from './lib/plain-region.ts';
 import { NO_REGION } from './lib/region.ts';
 import { until } from './lib/until.ts';
 
@@ -45,7 +40,6 @@ endpoint = {}
 route.listen = { host = "0.0.0.0", port = ${port} }
 `;
 
-const DIRECTORIES = ['state', 'runtime', 'releases', 'logs', 'cache'].map((one) => `${one} = "var/${one}"\n`);
 const ACME = '[acme]\ndirectory = "https://acme.invalid"\nagree_to_terms = true\n';
 /** Stands in for ssh once a has died. */
 const ssh = (work: string): string => `#!/bin/sh
@@ -54,30 +48,7 @@ exit 255
 `;
 
 test('pushed commits, the previous version and links travel with a service', { skip: NO_REGION }, async (t) => {
-  const ends = new AsyncDisposableStack();
-  t.after(() => ends.disposeAsync());
-  const scope = { after: (end: () => Promise<void>): void => ends.defer(end) };
-  const work = await mkdtemp('/tmp/ipush-');
-  scope.after(() => rm(work, { recursive: true, force: true }));
-  await chmod(work, 0o755);
-  const network = await makeNetwork(scope);
-  const minio = await startMinio(scope, { address: network.hub, port: 9_000, within: network.inHub });
-  const [clone, idunn] = [join(work, 'clone'), `${process.execPath} ${IDUNN}`];
-  await mkdir(clone);
-  const sh = async (line: string): Promise<string> =>
-    (await promisify(execFile)('sh', ['-ec', `exec >&2; ${line}`], { cwd: clone })).stderr;
-
-  async function machine(name: string, number: number, more = '') {
-    const [fleet, socket] = [join(work, name), network.socket(number)];
-    await mkdir(join(fleet, 'bindings'), { recursive: true });
-    const head = `schema = "idunn.fleet/v1"\nid = "pushed-${process.pid}-${name}"\n`;
-    await writeFile(join(fleet, 'fleet.toml'), `${head}${more}[directories]\n${DIRECTORIES.join('')}`);
-    const [command, runtime] = [`${idunn} --fleet ${fleet}`, join(fleet, 'var/runtime')];
-    await sh(`nsenter --net=${await socket.connect()} ${command} daemon --detach`);
-    scope.after(async () => void (await endFleet({ fleet, runtime, graceMs: 1_000 })));
-    const client = createClient(join(runtime, 'operator.sock'));
-    return { ...socket, fleet, command, client, run: (words: string) => sh(`${command} ${words}`) };
-  }
+  const { work, minio, clone, idunn, sh, machine } = await plainRegion(t);
   const [a, b] = [await machine('a', 11, ACME), await machine('b', 12)];
   const live = async (port = 8_080): Promise<string> => (await fetch(`http://${b.address}:${port}`)).text();
   async function commit(version: number): Promise<string> {

@@ -223,7 +223,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   domainRoutes(server, parts, knowsAtHome);
   previewRoutes(server, parts, knowsAtHome);
   moveRoutes(server, parts, knows);
-  stagingRoute(server, parts, knowsAtHome);
+  stagingRoute(server, parts, knows);
   routeSettingsRoutes(server, parts, knows);
   endingRoutes(server, parts, knows);
   regionRoutes(server, parts);

@@ -46,6 +46,12 @@ export class Forwarder {
     });
   }
 
+  /** The other member that runs a service, with the way to call it. `null` if there is none. */
+  homeOf(service: string): { readonly member: string; readonly peers: Membership['peers'] } | null {
+    const member = this.#homes.ofService(service);
+    return member === null ? null : { member, peers: this.#membership.peers };
+  }
+
   /** Breaks off every forwarded request, so that none keeps the daemon from stopping. */
   cut(): void {
     for (const over of this.#open.keys()) over.abort();

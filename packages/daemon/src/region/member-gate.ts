@@ -4,6 +4,7 @@ import { ownerIn } from '../api/inspect.ts';
 import { forwarded, visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
 import { sessionVisitor } from '../page/visitor.ts';
+import { PRODUCTION_PATH, serveProduction } from '../staging/member-production.ts';
 import { type TenantContext, tenantGate } from '../tenants/gate.ts';
 import { CALLER_HEADER, readCaller } from './caller.ts';
 
@@ -33,6 +34,7 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
     const { rights, tenant } = caller;
     await serving;
     forwarded.set(raw, caller);
+    if (raw.url === PRODUCTION_PATH && rights === 'operator') return undefined;
     if (typeof rights !== 'string') visitors.set(raw, sessionVisitor(caller, rights, { clock: parts.clock, targetOf }));
     const server = rights === 'tenant' ? gateOf(tenant) : api;
     await server.ready();
@@ -40,5 +42,6 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
     server.routing(raw, reply.raw);
     return reply;
   });
+  serveProduction(gate, parts);
   return gate;
 }

@@ -47,6 +47,7 @@ export interface RegionMembership {
   readonly traffic: RegionTraffic;
   readonly peers: Peers;
   readonly forwarder: {
+    homeOf(service: string): { readonly member: string; readonly peers: Peers } | null;
     answer(request: FastifyRequest, reply: FastifyReply): Promise<boolean>;
     noteCommand(name: CallName, request: FastifyRequest): Promise<Outcome<unknown>>;
     cut(): void;

@@ -100,7 +100,7 @@ export class Peers {
   }
 }
 
-const operator = ({ actor, tenant }: Requester): ForwardedCaller => ({
+export const operator = ({ actor, tenant }: Requester): ForwardedCaller => ({
   actor,
   tenant,
   rights: 'operator',

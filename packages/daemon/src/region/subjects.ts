@@ -9,6 +9,7 @@ const LOCAL: ReadonlySet<CallName> = new Set([
   'addService',
   'deleteService',
   'takeBuild',
+  'changeStaging',
   'makeLink',
 ]);
 

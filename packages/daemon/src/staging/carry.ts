@@ -2,21 +2,22 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf, type SealedRelease } from '@idunn/release';
+import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/release';
+import type { PushParts } from '../api/push-routes.ts';
 import { pushParts } from '../pushes.ts';
-import type { StagingWork } from './work.ts';
+import type { StagedBuild, StagingCall } from './work.ts';
 
 export const tooOld = (machine: string): Outcome<never> =>
   refused(refusal('agent-too-old', `The agent of ${machine} is too old for that, or is not connected.`));
 
 /** A commit of an origin needs no copy. A pushed one becomes the newest push, so a plain `up` does not go back. */
 export async function carryCommit(
-  { context, drivers, signal }: StagingWork,
+  { context, drivers, signal }: StagingCall,
   { target: from, source: { origin, commit } }: AnyPlan,
   target: string,
+  pushes: PushParts = pushParts(context, drivers.source),
 ): Promise<Outcome<unknown>> {
   if (origin !== PUSHED_ORIGIN) return ok(null);
-  const pushes = pushParts(context, drivers.source);
   const known = await pushes.known(target, signal);
   if (!known.ok) return known;
   return drivers.source.packPushed(
@@ -28,11 +29,11 @@ export async function carryCommit(
 
 /** Puts a build where the seal of `to` finds it. The daemon uploads it from there if `to` is on an agent. */
 export async function carryBuild(
-  work: StagingWork,
-  { plan, release }: { readonly plan: AnyPlan; readonly release: SealedRelease },
+  work: StagingCall,
+  { plan, release }: StagedBuild,
   to: AnyPlan,
 ): Promise<Outcome<unknown>> {
-  const { context, drivers, progress } = work;
+  const { drivers, progress } = work;
   if (plan.machine === to.machine) return ok(null);
   progress(`Copying the build of ${plan.target} from ${plan.machine} to ${to.machine}`);
   return drivers.hosts.withFiles(plan, release, async (root): Promise<Outcome<unknown>> => {
@@ -40,9 +41,16 @@ export async function carryBuild(
       const carried = await carryImage(work, id, plan, to);
       if (!carried.ok) return carried;
     }
-    return drivers.builds.export({ release, plan, root }, join(context.directories.cache, 'builds'));
+    return keepBuild(work, { plan, release }, root);
   });
 }
+
+/** Keeps the files in `root` as an imported build, until a seal has taken them. */
+export const keepBuild = (
+  { context, drivers }: StagingCall,
+  staged: StagedBuild,
+  root: string,
+): Promise<Outcome<string>> => drivers.builds.export({ ...staged, root }, join(context.directories.cache, 'builds'));
 
 /** The other machine pulls the remaining images by their digests. */
 async function builtImages(root: string): Promise<ReadonlySet<Digest>> {
@@ -52,7 +60,7 @@ async function builtImages(root: string): Promise<ReadonlySet<Digest>> {
 }
 
 async function carryImage(
-  { drivers: { hosts }, signal }: StagingWork,
+  { drivers: { hosts }, signal }: StagingCall,
   id: Digest,
   from: AnyPlan,
   to: AnyPlan,

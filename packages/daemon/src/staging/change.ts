@@ -9,6 +9,8 @@ import { bindingFileOf } from '../previews/members.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { addStaging } from './add.ts';
 import { copyDown } from './copy.ts';
+import { memberProduction } from './member-production.ts';
+import { ownProduction } from './production.ts';
 import { promote } from './promote.ts';
 import { cannot, machineOf, membersOf, type StagingWork } from './work.ts';
 
@@ -33,18 +35,22 @@ export async function changeStaging(
   const [app, staging] = [bindings.get(service), bindings.get(target)?.binding];
   const owner = app?.binding.staging_of ?? app?.binding.preview_of ?? app?.binding.part_of;
   if (owner !== undefined) return cannot(`${service} belongs to ${owner}.`, `Add: --service ${owner}`);
-  const live = await builtLast(context.store, service);
-  if (app === undefined || live === null)
-    return cannot(`${service} has never served.`, `Run idunn up ${service} first.`);
+  if (app === undefined) return cannot(`${service} has no binding here.`, 'Name its server with --host.');
   if (name === 'production' || (staging !== undefined && staging.staging_of !== service))
     return cannot(`The name ${name} is taken, and is no staging of ${service}.`, 'Choose another name, such as qa.');
   if (staging === undefined && action !== 'add')
     return cannot(`${service} has no environment ${name}.`, `Run idunn ladder add ${name} first.`);
 
-  const work = { context, drivers, parts, ...caller, request, app, live, target };
+  const [call, home] = [{ context, drivers, parts, ...caller }, parts.region?.forwarder?.homeOf(service)];
+  if (home && staging === undefined)
+    return cannot(`${service} runs on ${home.member}, which has its settings.`, 'Name that server with --host.');
+  const production = home ? memberProduction(call, home.peers, home.member) : ownProduction(call);
+  const live = await production.read(service);
+  if (!live.ok) return live;
+  const work = { ...call, request, app, production, target };
   const done = await ACTIONS[action](work).catch(asRefused);
   if (!done.ok) return done;
-  const { plan } = (await builtLast(context.store, target)) ?? live;
+  const { plan } = (await builtLast(context.store, target)) ?? live.value;
   const members = membersOf(work);
   return ok({
     schema: 'idunn.staging/v1',

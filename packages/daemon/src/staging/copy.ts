@@ -1,17 +1,13 @@
 // Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
 
 import type { Readable } from 'node:stream';
-import { lastServed } from '@idunn/authority';
-import { openScrubbed, type ScrubOrder } from '@idunn/host';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { type Binding, isFromGit, isStaticPlan, type StateContract } from '@idunn/release';
-import { BackupKeeper } from '../backups/manager.ts';
 import { backupSettings } from '../backups/settings.ts';
 import { partsWithData } from '../fleet/apps.ts';
 import { resultOf } from '../new-service/add.ts';
 import { bindingFileOf } from '../previews/members.ts';
 import { projectScrub } from '../previews/project.ts';
-import { readRecord } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { tooOld } from './carry.ts';
 import { cannot, membersOf, queue, type StagingChange, type StagingWork } from './work.ts';
@@ -61,42 +57,17 @@ export async function copyDown(work: StagingWork): Promise<Outcome<StagingChange
   return ok({ commands: commands.value, notes });
 }
 
-/** Both the backup and the scrub happen on the machine on which production runs now. */
 async function scrubbedBackup(work: StagingWork, state: StateContract): Promise<Outcome<Readable>> {
-  const { context, drivers, parts, live, target, by, signal, progress } = work;
-  const { plan, release } = live;
-  if (isStaticPlan(plan) || plan.state === null)
-    return cannot(`${plan.target} keeps no data.`, 'Nothing needs a copy.');
+  const { app, production, target } = work;
   const [settings, bindingFile] = [membersOf(work)[0]?.copy, bindingFileOf(work, target)];
   if (!namesScrub(settings)) {
     const others = 'Or name a command there, as scrub = ["bin/scrub"]. scrub = false copies the data as it is.';
     const reason = `Nothing says how to scrub the data for ${target}, which could then write to real customers.`;
     return cannot(reason, `Add lines like these to ${bindingFile}:\n${EXAMPLE}\n${others}`);
   }
-  const record = await readRecord(context.store, 'target', plan.target);
-  const served = record && record.down?.left !== true && lastServed(record);
-  if (!served) return cannot(`${plan.target} has left this machine.`, 'Add a staging where it runs now.');
-  // I13
-  const permitted = parts.engine.releases.permit(served.build);
-  if (!permitted.ok) return permitted;
-  const keeper = new BackupKeeper(context, drivers, parts.engine);
-  const taking = { target: plan.target, version: null, by };
-  const backup = await keeper.forPreview(taking, signal, () => progress(`Backing up ${plan.target}`));
-  if (!backup.ok) return backup;
   const { container: _, ...scrub } = settings;
-  const order: ScrubOrder = {
-    file: backup.value.file,
-    plan,
-    release,
-    owner: { target, state },
-    ...scrub,
-    ...projectScrub(work, target, settings),
-  };
-  const note = ({ text }: { readonly text: string }): void => progress(text);
-  const agent = drivers.hosts.agentOf(plan.machine);
-  const scrubbed = await (agent === null
-    ? openScrubbed(drivers.hosts.local, order, signal, note)
-    : (agent.transfers?.scrubbed(order, signal, note) ?? tooOld(plan.machine)));
+  const order = { owner: { target, state }, ...scrub, ...projectScrub(work, target, settings) };
+  const scrubbed = await production.scrubbed(app.binding.target, order);
   if (scrubbed.ok || scrubbed.refusal.code !== 'scrub-failed') return scrubbed;
   const remedy = `${target} keeps its own data. Correct [copy] in ${bindingFile}, and copy again.`;
   return refused({ ...scrubbed.refusal, remedy });

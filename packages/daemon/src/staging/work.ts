@@ -1,26 +1,46 @@
 // What the three actions on a staging have in common.
+
+import type { Readable } from 'node:stream';
 import type { Requester } from '@idunn/authority';
 import type { StagingEvent, StagingRequest } from '@idunn/client';
-import { type Digest, type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
-import type { AnyPlan, Binding, BindingDocument } from '@idunn/release';
+import type { ScrubOrder } from '@idunn/host';
+import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
+import type { AnyPlan, Binding, BindingDocument, SealedRelease } from '@idunn/release';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { PreviewDeps } from '../previews/deps.ts';
 
-export interface LastRelease {
-  readonly plan: AnyPlan;
-  readonly release: Digest;
-}
-
-export interface StagingWork extends PreviewDeps {
-  readonly request: StagingRequest;
-  /** Production's binding, and what it runs. */
-  readonly app: BindingDocument;
-  readonly live: LastRelease;
-  /** Staging's service. */
-  readonly target: string;
+/** This daemon, and who asks it. */
+export interface StagingCall extends PreviewDeps {
   readonly by: Requester;
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;
+}
+
+export interface StagingWork extends StagingCall {
+  readonly request: StagingRequest;
+  /** Production's binding. */
+  readonly app: BindingDocument;
+  readonly production: ProductionPort;
+  /** Staging's service. */
+  readonly target: string;
+}
+
+export interface StagedBuild {
+  readonly plan: AnyPlan;
+  readonly release: SealedRelease;
+}
+
+export type CopyOrder = Omit<ScrubOrder, 'file' | 'plan' | 'release'>;
+
+/** What a staging needs of production and its parts. In a region, another daemon may run them. */
+export interface ProductionPort {
+  read(target: string): Promise<Outcome<{ readonly plan: AnyPlan; readonly binding: Pick<Binding, 'runner'> }>>;
+  /** Gives the service whose plan is `live` a build and its commit. */
+  receive(staged: StagedBuild, live: AnyPlan): Promise<Outcome<unknown>>;
+  /** The app's command is the first. */
+  deploy(orders: readonly StagingCommand[], reason: string): Promise<Outcome<StagingChange['commands']>>;
+  /** A new backup, scrubbed on the machine that has the data. */
+  scrubbed(target: string, order: CopyOrder): Promise<Outcome<Readable>>;
 }
 
 export type StagingChange = Pick<Extract<StagingEvent, { schema: 'idunn.staging/v1' }>, 'commands' | 'notes'>;
@@ -47,7 +67,7 @@ export const machineOf = ({ context }: PreviewDeps, node = ''): string =>
 
 /** Queues all commands at once, so that the engine finishes them without the caller (I6). */
 export async function queue(
-  { context: { machine }, parts, by, signal }: StagingWork,
+  { context: { machine }, parts, by, signal }: StagingCall,
   orders: readonly StagingCommand[],
   reason: string,
 ): Promise<Outcome<StagingChange['commands']>> {

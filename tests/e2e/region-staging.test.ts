@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { commitAll } from '../../scripts/lib/ghostlight-source.mjs';
+import { binding, program, RECIPE } from './lib/mail-app.ts';
+import { plainRegion } from './lib/plain-region.ts';
+import { NO_REGION } from './lib/region.ts';
+
+test('a staging follows its production to another member of the region', { skip: NO_REGION }, async (t) => {
+  const { work, minio, clone, sh, machine } = await plainRegion(t);
+  // Both members have their own directory at the path of the data.
+  const root = join(work, 'mail');
+  await sh(`git init -qb main; mkdir -p app deployment/idunn ${root}`);
+  const [a, b] = [await machine('a', 11, '', root), await machine('b', 12, '', root)];
+  await writeFile(join(clone, 'deployment/idunn/recipe.toml'), RECIPE);
+  async function commit(version: number): Promise<string> {
+    await writeFile(join(clone, 'app/main.mjs'), program(version));
+    return commitAll(clone, `Version ${version}`);
+  }
+  const text = binding(await commit(1), join(root, 'data'), 8_080).replace('127.0.0.1', '0.0.0.0');
+  await writeFile(join(a.fleet, 'bindings/mail.toml'), text);
+  await sh(`mkdir ${a.fleet}/disk/data`);
+  await a.run('up --from .');
+  await a.run('ladder add staging');
+  await a.run(`region init ${minio.url} --machine a < ${minio.credentialsFile}`);
+  await a.run(`region code | ${b.command} region join --machine b`);
+  await a.run('move mail b --timeout 90');
+
+  const file = join(a.fleet, 'bindings/mail-staging.toml');
+  const staging = `${a.address}:${/port = (\d+)/.exec(await readFile(file, 'utf8'))?.[1]}`;
+  const visit = async (url: string, method = 'GET') =>
+    JSON.parse(await (await fetch(`http://${url}`, { method })).text());
+  await commit(2);
+  await a.run('up mail-staging --from .');
+  await a.run('ladder promote staging production');
+  assert.equal((await visit(`${b.address}:8080/ada`, 'POST')).id, (await visit(staging)).id);
+
+  await appendFile(file, `[copy]\nneutralise = [{ what = "mail", statement = "UPDATE users SET email = 'x'" }]\n`);
+  await a.run('ladder copy production staging');
+  assert.deepEqual((await visit(staging)).users, ['x']);
+});
