@@ -61,7 +61,7 @@ test('an app gets a staging, promotes its build, and copies scrubbed data down',
   }
 
   await t.test('production takes neither an older commit nor data, and a new variable keeps its build', async () => {
-    assert.match(await refusal('ladder promote staging production'), /staging is behind/);
+    assert.match(await refusal('ladder promote staging production'), /mail-staging lacks that commit/);
     assert.match(await refusal('ladder copy staging production'), /data only from there/);
     const before = await visit(mail);
     await mail.must('env', 'set', 'API_KEY=other');

@@ -236,6 +236,7 @@ export {
   type AuthorizationStore as AuthorizationBook,
   createAuthorizationStore as createAuthorizationBook,
 } from './authorization/store.ts';
+export { serverHostOf } from './binding/server-host.ts';
 export { type RefusedCell, refusedCell } from './combinations/cells.ts';
 export { contradicts } from './combinations/contradictions.ts';
 export { FEATURES, type Feature } from './combinations/features.ts';

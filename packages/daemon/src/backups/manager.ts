@@ -145,7 +145,7 @@ export class BackupKeeper {
     signal: AbortSignal,
     onTake: () => void,
   ): Promise<Outcome<BackupFile>> {
-    const [settings, { fleet, machine }] = [this.settingsOf(target), this.#context];
+    const [settings, { fleet }] = [this.settingsOf(target), this.#context];
     const listed = await this.list(target, settings);
     if (!listed.ok) return listed;
     // What a restore replaced may well be broken.
@@ -157,11 +157,13 @@ export class BackupKeeper {
     if (own[0] && own[0].manifest.revision === version && !isBefore) return ok(own[0]);
     onTake();
     const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
-    const taken = await this.#take(order, signal, settings, {
-      takenAt: new Date(machine.clock.wallMs()).toISOString(),
-    });
-    for (const old of taken.ok ? own : [])
-      if (old.manifest.reason === FOR_PREVIEWS && hasOwnName(old)) await this.#delete(target, old.file);
+    const earlier = [...own, ...(await this.snapshotsOf(target))];
+    // This becomes the newest backup, so it needs its snapshots too.
+    const taken = await this.take(order, signal, settings);
+    if (taken.ok && taken.value.manifest.target !== target)
+      return refused(refusal('nothing-to-back-up', `${target} has no data yet.`));
+    for (const old of taken.ok ? earlier : [])
+      if (old.manifest.reason === FOR_PREVIEWS && hasOwnName(old)) await this.#delete(old.manifest.target, old.file);
     return taken;
   }
 

@@ -14,7 +14,7 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
 
 /**
  * Whether a target's backups go to the bucket. On an agent's machine the binding must ask for backups, because the
- * machine's owner may not have granted them.
+ * machine's owner may not have granted them. So must that of a staging.
  */
 export function isCovered(fleet: Fleet, target: string): boolean {
   const binding = fleet.bindings.get(target)?.binding;
@@ -23,7 +23,7 @@ export function isCovered(fleet: Fleet, target: string): boolean {
   const taker = snapshotTaker(fleet, target) ?? binding;
   // A Redis that no app's backup takes along has a schedule of its own.
   const isScheduled = taker.state?.backup_schedule !== undefined || backupOfServer(taker) === 'snapshot';
-  return machineOfFiles(binding) === MACHINE || isScheduled;
+  return (machineOfFiles(binding) === MACHINE && !binding.staging_of) || isScheduled;
 }
 
 /** A repository on this machine, which would be lost with it. */
@@ -44,7 +44,7 @@ export const fileKeyPath = (state: string, target: string): string => join(state
 /** Lists what a recovery would need that is not in the bucket, apart from installed programs. */
 export function lacksOf(fleet: Fleet): string[] {
   return [...fleet.bindings].flatMap(([target, { binding }]) => {
-    if (binding.preview_of !== undefined) return [];
+    if ((binding.preview_of ?? binding.staging_of) !== undefined) return [];
     if (backupOfServer(binding) === 'store')
       return storesIn(fleet, target).length > 0 ? [] : [`the data of ${target}: no service has a store in it`];
     const isExcluded = fleet.offsite?.exclude.includes(target) === true;

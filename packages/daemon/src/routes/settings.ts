@@ -153,9 +153,9 @@ export class RouteSettingsKeeper {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
     // A typing mistake in the binding must not turn the log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
-    const isPreview = bound ? bound.preview_of !== undefined : this.#stored(target)?.noindex;
+    const isHidden = bound ? (bound.preview_of ?? bound.staging_of) !== undefined : this.#stored(target)?.noindex;
     // A preview that was removed leaves no file.
-    const noindex = isPreview && (await readRecord(this.#context.store, 'target', target)) !== null;
+    const noindex = isHidden && (await readRecord(this.#context.store, 'target', target)) !== null;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const wanted = {
       ...(maintenance && { maintenance }),

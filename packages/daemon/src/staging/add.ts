@@ -15,6 +15,7 @@ import { partName } from '../previews/names.ts';
 import { containerUrls, templateValues } from '../previews/project.ts';
 import type { PreviewMember } from '../previews/record.ts';
 import { standInsInForm } from '../previews/template.ts';
+import { settingOf } from '../variables/settings.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { stagingOrder, withheldGrants } from './bindings.ts';
 import { carryCommit } from './carry.ts';
@@ -108,10 +109,16 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
 function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBinding[]): readonly string[] {
   const named = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
   const withheld = withheldGrants(app.binding).join(', ');
+  const domains = app.binding.route?.names ?? [];
+  const withDomain = generated
+    .flatMap(({ bound }) => Object.entries(bound.binding.environment))
+    .flatMap(([name, bound]) => (domains.some((domain) => settingOf(bound)?.value.includes(domain)) ? name : []))
+    .join(', ');
   return [
     ...generated.map(({ bound }) => `Wrote ${bound.document.file}.`),
     named('random') && `These have random values in place of production’s: ${named('random')}.`,
     named('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${named('missing')}.`,
+    withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
     withheld && `These stay with production: ${withheld}.`,
     app.binding.route?.password ? 'Visitors need the same password as in production.' : '',
   ].filter(Boolean);

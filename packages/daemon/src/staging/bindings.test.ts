@@ -78,13 +78,18 @@ test('a project’s staging gets no port, path or network of production', () => 
   assert.deepEqual(app?.bound.binding.compose?.grants, ['root', 'cap:NET_ADMIN']);
 });
 
-test('a new staging builds as production does, and a changed build variable stops the promotion', () => {
-  const text = staged(SHOP, REDIS)[1]?.bound.document.text ?? '';
-  const why = (staging: string) =>
-    whyOtherBuild(
-      { ...parsed(staging), plan: { target: 'shop-qa', runners: {} } },
-      { ...SHOP, plan: { target: 'shop', runners: {} } },
-    );
-  assert.equal(why(text), null);
-  assert.match(why(text.replace('"/v1"', '"/test"'))?.reason ?? '', /other values than shop: API/);
+test('a new staging builds with production’s variables and secrets', () => {
+  const app = staged(SHOP, REDIS)[1];
+  assert.deepEqual(app?.bound.binding.runner['build']?.environment, {
+    NPM_TOKEN: { secret: 'access.npm' },
+    API: '/v1',
+  });
+  assert.deepEqual(app?.secrets['access.npm'], { kind: 'access', secret: 'npm' });
+});
+
+test('another build variable stops a promotion, unless it belongs to the machine or comes from a command', () => {
+  const side = (variables: Record<string, string | null>) => ({ variables, plan: { target: 'shop', runners: {} } });
+  const production = side({ API: '/v1', PATH: '/bin', TOKEN: null });
+  assert.equal(whyOtherBuild(side({ API: '/v1', PATH: '/opt', TOKEN: 'a' }), production), null);
+  assert.match(whyOtherBuild(side({ API: '/test', MORE: '' }), production)?.reason ?? '', /: API, MORE/);
 });

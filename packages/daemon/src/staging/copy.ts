@@ -52,6 +52,9 @@ export async function copyDown(work: StagingWork): Promise<Outcome<StagingChange
   const leftOut = partsWithData(context.fleet.last.fleet, from).map((part) => part.target);
   const notes = [
     ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
+    ...(staged.route?.names.length && !staged.route.password
+      ? [`Anybody can visit ${target}. To prevent that, run idunn password set ${target}.`]
+      : []),
     ...(app.binding.compose ? ['Redis, and any database that the scrub did not change, start empty.'] : []),
   ];
   return ok({ commands: commands.value, notes });

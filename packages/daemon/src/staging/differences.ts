@@ -1,7 +1,8 @@
-import { type AnyPlan, type Binding, projectOf } from '@idunn/release';
+import { type AnyPlan, projectOf } from '@idunn/release';
 
 export interface PromotionSide {
-  readonly binding: Pick<Binding, 'runner'>;
+  /** Those of the binding's build steps, with a digest for each secret. That of a command is `null`, and fits any. */
+  readonly variables: Readonly<Record<string, string | null>>;
   readonly plan: Pick<AnyPlan, 'target' | 'launch' | 'tools' | 'runners'>;
 }
 
@@ -14,14 +15,20 @@ export function whyOtherBuild(
   production: PromotionSide,
 ): { readonly reason: string; readonly remedy: string } | null {
   const [from, to] = [staging.plan.target, production.plan.target];
-  const [own, theirs] = [buildVariables(staging), buildVariables(production)];
+  const [own, theirs] = [new Map(Object.entries(staging.variables)), new Map(Object.entries(production.variables))];
   // The binding may have changed since the build.
   for (const [name, value] of Object.values(staging.plan.runners).flatMap((one) => Object.entries(one.environment)))
-    if (typeof own.get(name) === 'string') own.set(name, value);
-  const names = [...new Set([...own.keys(), ...theirs.keys()])].filter((name) => own.get(name) !== theirs.get(name));
+    if (own.has(name)) own.set(name, value);
+  const names = [...new Set([...own.keys(), ...theirs.keys()])].filter(
+    (name) =>
+      !OF_MACHINE.test(name) &&
+      own.get(name) !== null &&
+      theirs.get(name) !== null &&
+      own.get(name) !== theirs.get(name),
+  );
   if (names.length > 0) {
     const reason = `${from} builds with other values than ${to}: ${names.join(', ')}.`;
-    return { reason, remedy: `Give both the same values in [runner], and run idunn up ${from}.` };
+    return { reason, remedy: `Give both the same values and secrets for [runner], and run idunn up ${from}.` };
   }
   const tool = staging.plan.tools?.find(({ name, asked, version }) =>
     production.plan.tools?.some((one) => one.name === name && one.asked === asked && one.version !== version),
@@ -40,12 +47,3 @@ export function whyOtherBuild(
     remedy: `Run idunn up ${from}.`,
   };
 }
-
-/** A secret counts only by being there. */
-const buildVariables = ({ binding }: PromotionSide): Map<string, string | null> =>
-  new Map(
-    Object.values(binding.runner)
-      .flatMap(({ environment }) => Object.entries(environment))
-      .filter(([name]) => !OF_MACHINE.test(name))
-      .map(([name, value]) => [name, typeof value === 'string' ? value : null]),
-  );

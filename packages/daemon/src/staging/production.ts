@@ -2,16 +2,29 @@
 import type { Readable } from 'node:stream';
 import { lastServed } from '@idunn/authority';
 import { openScrubbed, type ScrubOrder } from '@idunn/host';
-import { type Outcome, ok } from '@idunn/kernel';
+import { digestJson, type Outcome, ok } from '@idunn/kernel';
+import type { Binding } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { resultOf } from '../new-service/add.ts';
+import { storedText } from '../previews/project.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { carryBuild, carryCommit, tooOld } from './carry.ts';
+import type { PromotionSide } from './differences.ts';
 import { type CopyOrder, cannot, type ProductionPort, queue, type StagingCall } from './work.ts';
 
 const notServing = (target: string): Outcome<never> =>
   cannot(`${target} has never served, or is moving.`, `Look at idunn status ${target}, and run idunn up ${target}.`);
+
+/** The variables of a binding's build steps. A secret has a digest of its value, which is only compared. */
+export async function buildVariables(call: StagingCall, binding: Binding): Promise<PromotionSide['variables']> {
+  const variables: Record<string, string | null> = {};
+  for (const [name, value] of Object.values(binding.runner).flatMap(({ environment }) => Object.entries(environment))) {
+    const text = typeof value === 'string' ? value : await storedText(call, binding, value.secret);
+    variables[name] = typeof value === 'string' ? value : text && digestJson(text);
+  }
+  return variables;
+}
 
 export const ownProduction = (call: StagingCall): ProductionPort => ({
   async read(target) {
@@ -19,7 +32,7 @@ export const ownProduction = (call: StagingCall): ProductionPort => ({
     const [live, bound] = [await builtLast(store, target), (await fleet.read(target)).fleet.bindings.get(target)];
     if (live === null || bound === undefined || (await readRecord(store, 'target', target))?.down?.left)
       return notServing(target);
-    return ok({ plan: live.plan, binding: { runner: bound.binding.runner } });
+    return ok({ plan: live.plan, variables: await buildVariables(call, bound.binding) });
   },
 
   async receive(staged, live) {

@@ -1,10 +1,12 @@
 // Deploys the build that serves in staging to production. The deployment itself is an ordinary one.
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Binding, isFromGit } from '@idunn/release';
+import { type AnyPlan, type Binding, isFromGit, sourceRequest } from '@idunn/release';
 import { sharesSource } from '../previews/bindings.ts';
+import { hasNoRepository } from '../project-binding/stage.ts';
 import { readRecord } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { whyOtherBuild } from './differences.ts';
+import { buildVariables } from './production.ts';
 import { cannot, membersOf, type StagingChange, type StagingCommand, type StagingWork } from './work.ts';
 
 export async function promote(work: StagingWork): Promise<Outcome<StagingChange>> {
@@ -36,7 +38,9 @@ async function prepare(work: StagingWork, staging: Binding): Promise<Outcome<Sta
   const { commit } = plan.source;
   if (from === work.target && commit !== (request.commit ?? commit))
     return cannot(`${from} has just got another commit.`, 'Check it, and promote again.');
-  const other = whyOtherBuild({ binding: staging, plan }, live.value);
+  const other =
+    (await whyBehind(work, staging, commit, live.value.plan)) ??
+    whyOtherBuild({ variables: await buildVariables(work, staging), plan }, live.value);
   if (other !== null)
     return cannot(other.reason, `${other.remedy} Or build it anew: idunn up ${target} --ref ${commit}`);
   const release = await drivers.hosts.on(plan.machine).release.installed(staged.release);
@@ -47,4 +51,18 @@ async function prepare(work: StagingWork, staging: Binding): Promise<Outcome<Sta
   if (!permitted.ok) return permitted;
   const received = await production.receive({ plan, release: release.value }, live.value.plan);
   return received.ok ? ok({ kind: 'up', target, ref: commit, promoted: { from, build } }) : received;
+}
+
+/** A fix that went straight to production must not be taken back unnoticed. A plain folder has no history to ask. */
+async function whyBehind({ drivers, signal }: StagingWork, staging: Binding, commit: string, live: AnyPlan) {
+  const minimumRevision = live.source.commit;
+  if (minimumRevision === commit || hasNoRepository(staging)) return null;
+  const found = await drivers.source.resolve(
+    { ...sourceRequest(staging, 'pinned-object', commit), minimumRevision },
+    signal,
+  );
+  if (found.ok) return null;
+  if (found.refusal.code !== 'minimum-revision-unproven') return found.refusal;
+  const reason = `${live.target} runs ${minimumRevision.slice(0, 12)}, and ${staging.target} lacks that commit.`;
+  return { reason, remedy: `Merge it, and run idunn up ${staging.target}.` };
 }

@@ -1,11 +1,6 @@
 // Unlike a preview, a staging has a network. So no variable may lead it to a server or a directory of production. Pure.
-import { type Binding, isAlwaysGiven } from '@idunn/release';
+import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/release';
 import { settingOf } from '../variables/settings.ts';
-
-const SERVER_URL =
-  /^(?:jdbc:)?(?:postgres|mysql|mariadb|redis|valkey|mongodb|amqp|nats|smtp|memcache)[\w+]*:\/\/(?:[^/@]*@)?([^/:?]*)/;
-const SERVER_HOST =
-  /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|MYSQL|MARIADB|REDIS|MONGO|MONGODB|SMTP|E?MAIL)_?(?:HOST|HOSTNAME|SERVER)$/;
 
 interface StagingSurroundings {
   readonly links: readonly string[];
@@ -24,7 +19,7 @@ export function withoutProduction(
   for (const [name, bound] of Object.entries(variables)) {
     const { kind, value = '' } = settingOf(bound) ?? {};
     if (kind !== 'text' || value === '') continue;
-    const host = SERVER_URL.exec(value)?.[1] ?? (SERVER_HOST.test(name) ? value.replace(/:\d+$/, '') : undefined);
+    const host = serverHostOf(name, value);
     if (host !== undefined && !isOwn(host)) {
       missing.push(name);
       // A recipe that lists the variable needs a value.

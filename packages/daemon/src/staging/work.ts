@@ -8,6 +8,7 @@ import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
 import type { AnyPlan, Binding, BindingDocument, SealedRelease } from '@idunn/release';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { PreviewDeps } from '../previews/deps.ts';
+import type { PromotionSide } from './differences.ts';
 
 /** This daemon, and who asks it. */
 export interface StagingCall extends PreviewDeps {
@@ -34,7 +35,7 @@ export type CopyOrder = Omit<ScrubOrder, 'file' | 'plan' | 'release'>;
 
 /** What a staging needs of production and its parts. In a region, another daemon may run them. */
 export interface ProductionPort {
-  read(target: string): Promise<Outcome<{ readonly plan: AnyPlan; readonly binding: Pick<Binding, 'runner'> }>>;
+  read(target: string): Promise<Outcome<{ readonly plan: AnyPlan; readonly variables: PromotionSide['variables'] }>>;
   /** Gives the service whose plan is `live` a build and its commit. */
   receive(staged: StagedBuild, live: AnyPlan): Promise<Outcome<unknown>>;
   /** The app's command is the first. */

@@ -34,6 +34,8 @@ export interface SqliteOptions {
   readonly neutralise?: readonly { readonly what: string; readonly statement: string }[];
 }
 
+const SQLITE_ERROR = 1;
+
 /** The name of the database in a staging directory. */
 export const SQLITE_DUMP = 'database.sqlite';
 
@@ -114,7 +116,7 @@ function neutralise(file: string, options: SqliteOptions): Promise<Outcome<reado
   return answered(file, async () => {
     const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
     try {
-      database.exec('BEGIN IMMEDIATE');
+      database.exec('PRAGMA secure_delete = ON; BEGIN IMMEDIATE');
       const changes = (): number => Number(database.prepare('SELECT total_changes() AS n').get()?.['n']);
       const done = (options.neutralise ?? []).map(({ what, statement }) => {
         const before = changes();
@@ -123,11 +125,22 @@ function neutralise(file: string, options: SqliteOptions): Promise<Outcome<reado
         return `${what}: ${changes() - before} rows`;
       });
       database.exec('COMMIT');
+      // Free pages would still hold the old rows.
+      if (done.length > 0) vacuum(database);
       return ok(done);
     } finally {
       database.close();
     }
   });
+}
+
+/** A schema with the app's own collation or function cannot be rewritten. `secure_delete` then has to do. */
+function vacuum(database: DatabaseSync): void {
+  try {
+    database.exec('VACUUM');
+  } catch (error) {
+    if (Object(error).errcode % 256 !== SQLITE_ERROR) throw error;
+  }
 }
 
 /** Turns SQLite errors into refusals. The existing data is unchanged. */

@@ -49,7 +49,7 @@ const order = typed<ProjectOrder>(
     secrets: shownPlan.shape.launch.shape.secrets,
     takeOver: text.exactOptional(),
     isPreview: z.literal(true).exactOptional(),
-    skipsUngrantedPorts: z.literal(true).exactOptional(),
+    isStaging: z.literal(true).exactOptional(),
     generated: list(text),
   } satisfies ShapeOf<ProjectOrder>),
 );

@@ -18,8 +18,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly takeOver?: string;
   /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */
   readonly isPreview?: true;
-  /** Production has the ports of the compose file, so its staging runs without them. */
-  readonly skipsUngrantedPorts?: true;
+  /** A staging runs without the ports that it was not granted, and needs a grant for each outside server. */
+  readonly isStaging?: true;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];

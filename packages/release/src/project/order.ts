@@ -26,7 +26,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     grants,
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
     ...(binding.preview_of !== undefined && { isPreview: true }),
-    ...(binding.staging_of !== undefined && { skipsUngrantedPorts: true }),
+    ...(binding.staging_of !== undefined && { isStaging: true }),
     environment: Object.fromEntries(
       Object.entries(environment).flatMap(([name, value]) => {
         if (isSecretReference(value)) return [];

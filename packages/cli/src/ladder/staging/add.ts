@@ -57,14 +57,17 @@ async function prepare(
   if (!known.ok) return known;
   const host = on !== undefined && /[@:]/.test(on) ? hostOf(on) : null;
   const machine = host === null ? answered({ name: on }) : await addMachineBySsh(context, host, { yes: options.yes });
-  if (!machine.ok) return machine;
+  if (!machine.ok) {
+    const remedy = `${machine.refusal.remedy} For further options, run idunn machine add ${on} first.`;
+    return { ok: false, refusal: { ...machine.refusal, remedy } };
+  }
   const added = await requestStaging(context, service, { action: 'add', name, machine: machine.value.name });
   if (!added.ok) return added;
   if (domain !== undefined) {
     const saved = await saveDomains(context, `${service}-${name}`, { add: [domain] }, { ...options, restart: false });
     if (!saved.ok) return saved;
     const lacking = saved.value.dns.flatMap(({ verdict, detail }) => (verdict === 'here' ? [] : detail));
-    if (!context.json) printLines(context.environment.err, lacking);
+    if (!context.json) printLines(context.environment.err, [...saved.value.notes, ...lacking]);
   }
   const granted = await grantOnMachine(context, added.value.machine, added.value.services, options);
   return granted.ok ? added : granted;

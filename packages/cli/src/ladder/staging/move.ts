@@ -1,9 +1,8 @@
 // `idunn ladder promote` and `idunn ladder copy`, for a staging of `idunn ladder add`.
-import { type Answer, answered, type CommandRequest, declined } from '@idunn/client';
+import { answered, type CommandRequest } from '@idunn/client';
 import { type CommonOptions, type Context, refuse, show } from '../../context.ts';
 import { liveCommit } from '../../deploy/ref.ts';
 import { printUrls } from '../../deploy/urls.ts';
-import { openClone } from '../../edge/clone.ts';
 import type { Environment } from '../../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../../exit.ts';
 import { followTransaction } from '../../follow/follow.ts';
@@ -46,8 +45,6 @@ export async function promoteOrCopy(
   const changed = action === 'promote' ? service : staging;
   return inFleet(environment, options, async (context) => {
     const commit = await liveCommit(context, staging);
-    const forward = action === 'promote' && commit !== null ? await checkForward(context, service, commit) : null;
-    if (forward?.ok === false) return reject(context, changed, forward.refusal);
     const step =
       action === 'promote'
         ? `Deploy the build of ${staging}${commit === null ? '' : ` (${short(commit)})`} to ${service}`
@@ -69,14 +66,6 @@ export async function promoteOrCopy(
     await printUrls(context, [changed]);
     return exit;
   });
-}
-
-/** A fix that went straight to production must not be taken back unnoticed. Only a clone knows the history. */
-async function checkForward(context: Context, service: string, commit: string): Promise<Answer<null>> {
-  const [live, clone] = [await liveCommit(context, service), await openClone(context.environment.directory, commit)];
-  if (live === null || !clone.ok || !(await clone.value.isBehind(live))) return answered(null);
-  const remedy = 'Run git pull, and deploy that to staging first. In a shallow clone, run git fetch --unshallow.';
-  return declined('staging-refused', `${service} runs ${short(live)}, and staging is behind that commit`, remedy);
 }
 
 /** Returns the exit code of the first command that failed. The daemon runs the later ones all the same. */

@@ -14,6 +14,7 @@ import { invalid } from './config.ts';
 import { unroutedWarnings, whyLacking } from './coolify/variables.ts';
 import { type TrackedAt, tableOf } from './grants/findings.ts';
 import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
+import { outsideServerNeeds } from './grants/outside.ts';
 import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles } from './paths.ts';
@@ -96,10 +97,12 @@ export function judgeFor(
   website: Website,
   trackedAt: TrackedAt,
 ): GrantJudgement {
-  const { grants, skipsUngrantedPorts = false } = order;
+  const { grants, isStaging = false } = order;
   const isRouted = isReplacedFor(order, model, website);
-  const isReplaced = (port: Publication): boolean => isRouted(port) || (skipsUngrantedPorts && !openedBy(port, grants));
-  return judgeModel(model, { grants, trackedAt, isReplaced });
+  const isReplaced = (port: Publication): boolean => isRouted(port) || (isStaging && !openedBy(port, grants));
+  const judged = judgeModel(model, { grants, trackedAt, isReplaced });
+  const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
+  return { ...judged, missing: [...judged.missing, ...outside] };
 }
 
 /** The route takes the place of the website's own port, and of any port at the route's address. */

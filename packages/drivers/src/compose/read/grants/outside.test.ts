@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ComposeModel } from '../../model.ts';
+import { outsideServerNeeds } from './outside.ts';
+
+test('only a server outside the project needs a grant', () => {
+  const environment = {
+    DSN: 'postgres://app:pw@db.example.org/app',
+    REDIS_URL: 'redis://cache',
+    SMTP_HOST: '10.0.0.2:25',
+    PGHOST: '127.0.0.1',
+    SITE: 'https://example.org',
+  };
+  const needs = outsideServerNeeds({ services: { web: { environment } } } as unknown as ComposeModel);
+  assert.deepEqual(
+    needs.map(({ grant }) => grant),
+    ['outside:db.example.org', 'outside:10.0.0.2'],
+  );
+});
