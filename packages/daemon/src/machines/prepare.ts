@@ -36,7 +36,9 @@ async function needsOn(
   const own = needsOfBinding(fleet, bound, machine);
   const sendsData = forMove && (bound.binding.state !== undefined || own.features.includes('acme'));
   const needs = sendsData ? { ...own, features: [...own.features, 'backup', 'offsite'] } : own;
-  const last = (await builtLast(context.store, target))?.plan;
+  // A new staging has production's recipe.
+  const { staging_of: original = target } = bound.binding;
+  const last = ((await builtLast(context.store, target)) ?? (await builtLast(context.store, original)))?.plan;
   if (last === undefined || last.machine === machine) return needs;
   // The service comes from another machine, and its data comes in a backup.
   const data: Feature[] = bound.binding.state === undefined ? [] : ['backup'];
