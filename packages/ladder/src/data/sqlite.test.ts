@@ -233,7 +233,7 @@ test('a neutralising line of several statements is run whole, and a failing one 
 test('a copy that cannot be neutralised never replaces the slot’s data', async () => {
   make(production, 5);
   make(qa, 1);
-  query(production, 'ALTER TABLE outbox RENAME TO mail');
+  query(production, 'ALTER TABLE outbox RENAME state TO status');
   valueOf(await data.dump(production, staging));
   assert.equal(answerOf(await load()), 'copy-not-neutralised');
   assert.deepEqual(query(qa, 'SELECT count(*) AS n FROM orders'), [{ n: 1 }]);
