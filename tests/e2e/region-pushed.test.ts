@@ -76,7 +76,6 @@ test('pushed commits, the previous version and links travel with a service', { s
     await assert.rejects(a.run('move web c'), /no (?:member|machine)/);
     assert.match(await a.run('move web b --timeout 60'), /Deploying api[^]*Deploying web[^]*web → b +moved/);
     assert.equal(await live(), '2');
-    await rm(join(work, 'origin'), { recursive: true });
   });
 
   await t.test('a rollback builds a version from before the region again', async () => {
@@ -102,6 +101,7 @@ test('pushed commits, the previous version and links travel with a service', { s
       slowly,
     );
     await a.plug(false);
+    await sh(`mv ${work}/origin ${work}/gone`);
     const facts = await until(
       () => b.client.askRegion({ action: 'end-facts', machine: 'a' }),
       (one) => one.ok,
@@ -125,6 +125,9 @@ test('pushed commits, the previous version and links travel with a service', { s
     assert.equal(await live(), '4y');
     await laptop('env set api MARK=z');
     assert.equal(await live(8_081), '1z');
+    await laptop('up api --from .');
+    await sh(`mv ${work}/gone ${work}/origin`);
+    await assert.rejects(b.run('up api'), /lacks that commit/);
     await assert.rejects(laptop('up other'), /did not reach ssh:\/\/root@a/);
   });
 });

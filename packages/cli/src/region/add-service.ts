@@ -50,7 +50,9 @@ async function addToRegion(context: Context, service: string, options: FollowOpt
     const outcome = await followTransaction(shown, taken, { ...options, detach: false, onOutcome });
     if (exitOfOutcome(outcome) === EXIT.done) continue;
     if (json && failures[0] !== undefined) return { ok: false, refusal: failures[0] };
-    const remedy = `See idunn status ${up.target}, and run this command again.`;
+    const remedy =
+      `See idunn status ${up.target}, and run this command again. The bindings keep their changes. ` +
+      'To stay outside the region, or to roll back, undo those first.';
     return declined('move-impossible', `${up.target} is not in the region yet, so nothing has moved.`, remedy);
   }
 }

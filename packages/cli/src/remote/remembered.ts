@@ -60,14 +60,14 @@ export async function rememberedMembers(directory: string, server: SshDestinatio
   return (await gitConfig(directory, '--get-all', memberSetting(server)))?.split('\n') ?? [];
 }
 
-/** Notes that two servers share a region, so that either can be the repository's server. */
+/** Notes that `other` has joined the region of `one`, so that any member can be the repository's server. */
 export async function rememberMember(directory: string, one: SshDestination, other: SshDestination): Promise<void> {
   if ((await gitOf(directory)) === null || one.host.url === other.host.url) return;
-  for (const [server, { host, fleet }] of [
-    [one, other],
-    [other, one],
-  ] as const) {
-    if (fleet !== null || (await rememberedMembers(directory, server)).includes(host.url)) continue;
+  const earlier = (await rememberedMembers(directory, one)).flatMap((url) => hostOf(url) ?? []);
+  const all = [one, other, ...earlier.map((host) => ({ ...other, host }))];
+  for (const [server, { host, fleet }] of all.flatMap((from) => all.map((to) => [from, to] as const))) {
+    const known = [server.host.url, ...(await rememberedMembers(directory, server))];
+    if (fleet !== null || known.includes(host.url)) continue;
     await gitConfig(directory, '--add', memberSetting(server), host.url);
   }
 }

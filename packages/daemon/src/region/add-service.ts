@@ -2,7 +2,7 @@
 import { keyOf, type Requester } from '@idunn/authority';
 import type { RegionServiceAdded } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, pinnedRef, rewriteBinding } from '@idunn/release';
+import { type BindingDocument, OWN_NODE, pinnedRef, rewriteBinding } from '@idunn/release';
 import { deploy, parseEdited } from '../domains/apply.ts';
 import { type DomainDeps, readBound, readLive } from '../domains/list.ts';
 import { admittedNodes } from '../graph/admitted.ts';
@@ -27,6 +27,11 @@ export async function addToRegion(
 ): Promise<Outcome<RegionServiceAdded>> {
   const entrants = await entrantsWith(deps, service);
   if (!entrants.ok) return entrants;
+  const node = entrants.value.map(({ bound }) => bound.binding.node).find((one) => one !== OWN_NODE);
+  if (node !== undefined) {
+    const reason = `${service}, or a service that it is tied to, runs on ${node}, which is no member of the region.`;
+    return refused(refusal('service-elsewhere', reason, { remedy: 'Name a member: idunn move SERVICE MACHINE' }));
+  }
   const notes: string[] = [];
   await using undo = new AsyncDisposableStack();
   undo.defer(async () => void (await deps.context.fleet.read()));
@@ -46,6 +51,9 @@ export async function addToRegion(
     return refused({ ...deployment.refusal, reason });
   }
   undo.move();
+  if (notes.length > 0 && deps.context.fleet.last.fleet.offsite !== undefined) {
+    notes.push(`warning: only the machine that runs ${service} backs it up off-site. Run idunn offsite init on each.`);
+  }
   return ok({ schema: 'idunn.region-service-added/v1', notes, deployment: deployment.value });
 }
 

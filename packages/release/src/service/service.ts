@@ -39,6 +39,7 @@ import { checkRetained } from './retained.ts';
 import { usePlannedRoots, useSourceRoot } from './roots.ts';
 import { type SealContext, seal } from './seal.ts';
 import { createStageLists } from './stage-lists.ts';
+import { whyOriginStale } from './stale-origin.ts';
 import { compileWithTools } from './tools.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
@@ -107,6 +108,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const mayWait = isNear && faults.every(({ code }) => code === 'host-program-missing' || code === 'secret-unusable');
     if (faults.length > 0 && !mayWait) return refusedFaults(faults);
 
+    const stale = ref === undefined ? await whyOriginStale({ ...ports, source }, bound.binding, signal) : null;
+    if (stale !== null) return refused(stale);
     const resolved: Outcome<ResolvedPackage> = await (request.value === null
       ? resolveWithoutGit(ports, bound, ref, signal)
       : sourceOf(target).resolve({ ...request.value, ...(trial && { triedRecipe: trial.recipe }) }, signal));

@@ -1,6 +1,5 @@
 // Carries the commits that another member cannot fetch from an origin. The bucket has them as Git packs: a base with a
 // whole history, and for each later commit what it adds to that base.
-import { existsSync } from 'node:fs';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/release';
 import { type PackagesOptions, required, unreachable } from './context.ts';
@@ -78,9 +77,8 @@ export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Pro
 /** Downloads a plan's commit, if the bucket has it and this machine does not. Git verifies it by its id. */
 export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
   const { source } = options.drivers;
-  const [{ target }, { commit: wanted, origin }] = [plan, plan.source];
-  const hasOrigin = origin !== PUSHED_ORIGIN && existsSync(origin);
-  if (!travels(options, plan) || hasOrigin || (await source.hasPushed(target, wanted))) return ok(null);
+  const [{ target }, { commit: wanted }] = [plan, plan.source];
+  if (!travels(options, plan) || (await source.hasPushed(target, wanted))) return ok(null);
   const packs = await listPacks(options, target);
   if (!packs.ok) return packs;
   for (const { key, commit } of packsOf(packs.value, wanted)) {

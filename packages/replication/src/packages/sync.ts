@@ -1,5 +1,6 @@
 import { Loop, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Trouble } from '@idunn/region';
+import { PUSHED_ORIGIN } from '@idunn/release';
 import { isEdited, placeBinding, placeRelatedBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
 import { placeCertificates } from './certificates.ts';
@@ -34,6 +35,8 @@ export class PackageKeeper {
   readonly #doneMs = new Map<string, number>();
   /** The checks in progress, by service. A check that waits for a download delays no other. */
   readonly #looks = new Map<string, Promise<unknown>>();
+  /** How the last exchange of each service's live commit went. */
+  readonly #commits = new Map<string, { readonly commit: string; readonly outcome: Outcome<unknown> }>();
   #ticks = 0;
   readonly #loop: Loop;
   #stopped = false;
@@ -145,7 +148,8 @@ export class PackageKeeper {
     if (carried !== null) await placeCertificates(options, service, carried);
     if (versions !== null) await collectPackages(options, service);
     if (versions !== null) await this.#exchangeCommit(service);
-    return exchanged.ok ? this.#checkBinding(service) : exchanged;
+    const checked = exchanged.ok ? await this.#checkBinding(service) : exchanged;
+    return checked.ok ? (this.#commits.get(service)?.outcome ?? checked) : checked;
   }
 
   /** Makes up for a download that failed, and for a package that an older Idunn stored without its commit. */
@@ -153,9 +157,14 @@ export class PackageKeeper {
     const options = this.#options;
     const { held } = await readInventory(options.context.directories.state, service);
     const plan = held.find((one) => one.package === claimOf(options, service)?.release)?.plan;
-    if (plan === undefined) return;
-    await downloadCommit(options, plan);
-    if (this.#isDue(`commit ${service}`, COMMITS_MS)) await uploadCommit(options, plan);
+    if (plan === undefined) return void this.#commits.delete(service);
+    const { commit, origin } = plan.source;
+    if (!this.#isDue(`commit ${service}`, COMMITS_MS) && this.#commits.get(service)?.commit === commit) return;
+    const uploaded = await uploadCommit(options, plan);
+    // A home may read its commit from a directory of its own.
+    const isNeeded = origin === PUSHED_ORIGIN || !isHome(options, service);
+    const outcome = uploaded.ok && isNeeded ? await downloadCommit(options, plan) : uploaded;
+    this.#commits.set(service, { commit, outcome });
   }
 
   async #exchange(service: string, version: string | null, known: string | null): Promise<Outcome<unknown>> {
