@@ -1,5 +1,6 @@
-import { openContext, refuse } from '../context.ts';
+import { type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { EXIT } from '../exit.ts';
 import { move as moveInRegion, type RegionMoveOptions } from '../region/moves.ts';
 import { type FleetMoveOptions, moveInFleet } from './in-fleet.ts';
 
@@ -17,8 +18,33 @@ export async function move(
   if (!status.ok) return refuse(environment, opened.value.json, status.refusal);
   const { region, machines = [], targets } = status.value;
   const own = targets.find(({ target }) => target === service);
-  const hasAgent = machines.some(({ name }) => name === machine) || (own?.machine ?? own?.move) !== undefined;
-  return hasAgent || region === undefined
-    ? moveInFleet(opened.value, { service, machine }, options)
-    : moveInRegion(environment, service, machine, options);
+  const isOnAgent = (own?.machine ?? own?.move) !== undefined;
+  const isOtherMember = machine !== region?.machine && region?.machines.some(({ name }) => name === machine) === true;
+  if (region === undefined || machines.some(({ name }) => name === machine) || (isOnAgent && !isOtherMember)) {
+    return moveInFleet(opened.value, { service, machine }, options);
+  }
+  const code = isOnAgent ? await bringToDaemon(opened.value, service, own?.move !== undefined, options) : EXIT.done;
+  return code === EXIT.done ? moveInRegion(environment, service, machine, options) : code;
+}
+
+/** Only a service on the daemon's own machine can enter its region. */
+async function bringToDaemon(
+  context: Context,
+  service: string,
+  isMoving: boolean,
+  options: FleetMoveOptions,
+): Promise<number> {
+  const { environment, client, json } = context;
+  // The daemon changes nothing for a service on an agent, but says if no region could take its data.
+  const asked = isMoving ? null : await client.askRegion({ action: 'add-service', service });
+  if (asked?.ok === false && asked.refusal.code !== 'service-elsewhere')
+    return refuse(environment, json, asked.refusal);
+  environment.err.write(`${service} enters the region from the daemon’s machine, so it moves there first.\n`);
+  // With --json, this move's document is printed only if the command ends with it.
+  let document = '';
+  const out = { ...environment.out, write: (text: string): void => void (document += text) };
+  const shown = json ? { ...context, environment: { ...environment, out } } : context;
+  const code = await moveInFleet(shown, { service, machine: 'local' }, { ...options, detach: false });
+  if (code !== EXIT.done) environment.out.write(document);
+  return code;
 }

@@ -2,10 +2,11 @@
 import { keyOf, type Requester } from '@idunn/authority';
 import type { RegionServiceAdded } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, OWN_NODE, pinnedRef, rewriteBinding } from '@idunn/release';
+import { type BindingDocument, pinnedRef, rewriteBinding } from '@idunn/release';
 import { deploy, parseEdited } from '../domains/apply.ts';
 import { type DomainDeps, readBound, readLive } from '../domains/list.ts';
 import { admittedNodes } from '../graph/admitted.ts';
+import { MACHINE } from '../machine.ts';
 import { tiedTo, withRegion } from './entry.ts';
 
 interface Entrant {
@@ -27,7 +28,7 @@ export async function addToRegion(
 ): Promise<Outcome<RegionServiceAdded>> {
   const entrants = await entrantsWith(deps, service);
   if (!entrants.ok) return entrants;
-  const node = entrants.value.map(({ bound }) => bound.binding.node).find((one) => one !== OWN_NODE);
+  const node = entrants.value.map(({ bound }) => bound.binding.node).find((one) => one !== MACHINE);
   if (node !== undefined) {
     const reason = `${service}, or a service that it is tied to, runs on ${node}, which is no member of the region.`;
     return refused(refusal('service-elsewhere', reason, { remedy: 'Name a member: idunn move SERVICE MACHINE' }));
