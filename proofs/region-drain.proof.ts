@@ -95,6 +95,11 @@ function runRound(
     while (alone.length < 5) alone.push(await ownTimes(first, example));
     const { lost, doubled, stale } = audit(writers.written, await stored(first, example), []);
     const cutMs = spread(moves.map(({ saidMs }) => saidMs));
+    const ownStartMs = spread(alone.map(({ start }) => start));
+    const pauseClaims = [
+      claim(`${name}: the median pause is at most 1 s beyond the program's start`, cutMs.p50 - ownStartMs.p50 <= 1_000),
+      claim(`${name}: no pause is more than 2 s beyond it`, cutMs.max - ownStartMs.p50 <= 2_000),
+    ];
     const medianOf = (part: string): number => spread(profiles.map((one) => one[part] ?? 0)).p50;
     const slowest = profiles[moves.findIndex(({ saidMs }) => round(saidMs) === cutMs.max)];
     for (const failure of writers.failures.slice(0, 5)) note(failure);
@@ -105,7 +110,7 @@ function runRound(
           Object.keys(slowest ?? {}).map((part) => [part, medianOf(part)]),
         ),
         [`${name}: partsOfSlowestMs`]: slowest ?? null,
-        [`${name}: programAloneStartMs`]: spread(alone.map(({ start }) => start)),
+        [`${name}: programAloneStartMs`]: ownStartMs,
         [`${name}: programAloneStopMs`]: spread(alone.map(({ stop }) => stop)),
         [`${name}: startMs`]: spread(moves.map(({ startMs }) => startMs)),
         [`${name}: slowestWriteMs`]: spread(moves.map(({ seenMs }) => seenMs)),
@@ -119,7 +124,7 @@ function runRound(
         claim(`${name}: no request failed`, writers.failures.length === 0),
         claim(`${name}: no write was lost, doubled or taken by an old home`, lost.length + doubled + stale === 0),
         // A quick run shares its machine with other work.
-        ...(quick ? [] : [claim(`${name}: p99 of the cut is under 1 s`, cutMs.p99 < 1_000)]),
+        ...(quick ? [] : pauseClaims),
       ],
     };
   });

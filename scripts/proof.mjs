@@ -30,9 +30,9 @@ if (words.includes('component')) installWasmTools();
 if (words.some((word) => word.endsWith('-wine'))) await installWineTools();
 if (words.includes('apparmor') || words.includes('--all')) installGuestTools();
 if (words.includes('nomad') || words.includes('--all')) installNomad();
-if (['postgres-fence', 'undo', 'compose', 'compose-life', '--all'].some((word) => words.includes(word)))
+if (['postgres-fence', 'undo', 'compose', 'compose-life', 'grow', '--all'].some((word) => words.includes(word)))
   installPostgres();
-if (words.includes('compose') || words.includes('compose-life') || words.includes('--all')) {
+if (['compose', 'compose-life', 'grow', '--all'].some((word) => words.includes(word))) {
   installDockerHost();
   installMongodb();
 }

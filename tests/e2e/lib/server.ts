@@ -195,8 +195,8 @@ async function boot(disk: string, options: ServerOptions): Promise<Booted> {
     '--resolv-conf=off',
     // A sandbox of root's brings up a loopback of its own.
     '--capability=CAP_NET_ADMIN',
-    // A runtime filters a container's devices with a program of this call.
-    ...(options.containers ? ['--system-call-filter=bpf'] : []),
+    // A runtime filters a container's devices with `bpf`, and gives it a keyring with the other two calls.
+    ...(options.containers ? ['--system-call-filter=bpf add_key keyctl'] : []),
     ...(network === 'own' ? ['--private-network'] : []),
     ...(typeof network === 'function' ? [`--network-namespace-path=${await network()}`] : []),
     ...(hostname === undefined ? [] : [`--hostname=${hostname}`]),
@@ -208,7 +208,12 @@ async function boot(disk: string, options: ServerOptions): Promise<Booted> {
     '--unit=multi-user.target',
   ];
   const container = spawn('sh', ['-c', JOIN_GROUPS, 'sh', ...groups, ...(options.groups ?? []), '--', ...nspawn], {
-    env: { PATH, ...(controlGroups === 2 ? { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' } : {}) },
+    env: {
+      PATH,
+      ...(controlGroups === 2 ? { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' } : {}),
+      // Docker turns forwarding on, which it may do only in the server's own network namespace.
+      ...(options.containers && typeof network === 'function' ? { SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' } : {}),
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const ended = once(container, 'exit');

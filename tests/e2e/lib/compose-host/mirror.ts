@@ -20,8 +20,8 @@ interface Blob {
 /** By digest, and a manifest also by `NAME:TAG`. */
 const blobs = new Map<string, Blob>();
 
-/** Serves the images of `images.ts` on loopback, as a mirror of Docker Hub. Returns its URL. */
-export async function serveMirror(): Promise<string> {
+/** Serves the images of `images.ts` as a mirror of Docker Hub. Returns its URL. */
+export async function serveMirror(address = '127.0.0.1'): Promise<string> {
   const server = createServer(({ method, url = '' }, response) => {
     answer(method === 'HEAD', url, response).catch((error: unknown) => {
       // The engine would only report that it cannot reach Docker Hub.
@@ -30,8 +30,8 @@ export async function serveMirror(): Promise<string> {
     });
   });
   server.on('connection', (socket) => socket.unref());
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await once(server.listen(0, address).unref(), 'listening');
+  return `http://${address}:${(server.address() as AddressInfo).port}`;
 }
 
 async function answer(isHead: boolean, url: string, response: ServerResponse): Promise<void> {

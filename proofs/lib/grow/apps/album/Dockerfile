@@ -1,0 +1,4 @@
+FROM node:22
+WORKDIR /app
+COPY server.mjs .
+CMD ["node", "server.mjs"]

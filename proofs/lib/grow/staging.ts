@@ -1,0 +1,39 @@
+import { appendFile } from 'node:fs/promises';
+import type { App, Served } from './app.ts';
+import type { Writer } from './visitors.ts';
+import type { Machine } from './world.ts';
+
+const SCRUB = `
+[copy]
+neutralise = [{ what = "addresses", statement = "UPDATE notes SET email = 'nobody'" }]
+`;
+
+/** Adds staging, deploys a commit there, promotes it, and copies production's data down. */
+export async function addStaging(app: App, writer: Writer, source: string, on: Machine): Promise<void> {
+  const { world } = app;
+  const [staging, domain, row] = [`${app.name}-staging`, `staging.${app.domain}`, app.row('staging')];
+  const versionAt = async (name: string): Promise<number> => (await app.get<Served>('/', name)).version;
+  await world.point(domain, on);
+  await row.type(`idunn ladder add staging --domain ${domain}${on === world.web1 ? '' : ` --on root@${on.name}`}`);
+  app.claim('staging began without customers', (await app.get<string[]>('/emails', domain)).length === 0);
+
+  await app.commitNextVersion(source);
+  await app.type(`idunn up ${staging}`);
+  app.claim('only staging got the commit', (await versionAt(domain)) === 2 && (await versionAt(app.domain)) === 1);
+  await row.type('idunn ladder promote staging production');
+  const [tried, live] = [(await app.status(staging)).admitted?.build, (await app.status()).admitted?.build];
+  app.claim('production got the same build', Boolean(live) && live === tried && (await versionAt(app.domain)) === 2);
+
+  const before = [...writer.acked];
+  await appendFile(world.web1.path(`/etc/idunn/bindings/${staging}.toml`), SCRUB);
+  await row.type('idunn ladder copy production staging');
+  const { database = [], uploads = database } = await app.get<Record<string, string[]>>('/notes', domain);
+  app.claim(
+    'staging got every row and upload',
+    before.every(({ id }) => database.includes(id) && uploads.includes(id)),
+  );
+  const emails = [await app.get<string[]>('/emails', domain), await app.get<string[]>('/emails')];
+  app.claim('the scrub changed staging alone', emails.join() === 'nobody,customer@example.org');
+  app.claim('no request to production failed meanwhile', writer.failures.length === 0);
+  row.end({ commands: 3, handLines: 2 });
+}
