@@ -1,7 +1,7 @@
 import type { App, Served } from './app.ts';
 import { failOverInRegion, replaceLostMachine, staysOff } from './failover.ts';
 import { addMachine, moveBack } from './moves.ts';
-import { addStaging } from './staging.ts';
+import { addStaging, copyAfterMove } from './staging.ts';
 import type { Writer } from './visitors.ts';
 
 export type Step = (app: App, writer: Writer) => Promise<unknown>;
@@ -38,6 +38,8 @@ export const STORIES: Readonly<Record<string, Story>> = {
       (app, writer) => addStaging(app, writer, 'app.py', app.world.web1),
       stopStaging,
       addMachine,
+      copyAfterMove,
+      stopStaging,
       failOverInRegion,
       (app) => keepsWorking(app, 'app.py'),
     ],
@@ -56,6 +58,8 @@ export const STORIES: Readonly<Record<string, Story>> = {
       (app, writer) => addStaging(app, writer, 'app.py', app.world.web1),
       stopStaging,
       addMachine,
+      copyAfterMove,
+      stopStaging,
       moveBack,
       (app, writer) => replaceLostMachine(app, writer, app.world.web1, app.world.web3),
       (app) => keepsWorking(app, 'app.py'),
@@ -70,6 +74,8 @@ export const STORIES: Readonly<Record<string, Story>> = {
       (app, writer) => addStaging(app, writer, 'server.mjs', app.world.web3),
       stopStaging,
       addMachine,
+      copyAfterMove,
+      stopStaging,
       (app, writer) => replaceLostMachine(app, writer, app.world.web2, app.world.web1),
       (app) => keepsWorking(app, 'server.mjs'),
       (app) => staysOff(app, app.world.web2),

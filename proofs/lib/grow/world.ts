@@ -11,8 +11,18 @@ import { type Internet, serveInternet } from '../bare-server/internet.ts';
 import { type Laptop, makeLaptop, type Replies } from '../bare-server/laptop.ts';
 import { DOCKER_FILES, installDocker } from './docker.ts';
 
-/** What a provider's image has, and what Docker needs. It has no Node, Python or database client. */
-const PACKAGES = ['ca-certificates', 'git', 'iproute2', 'iptables', 'procps', 'runc'];
+/** What Idunn and Docker need, which spares each server a run of apt. It has no Node, Python or database client. */
+const PACKAGES = [
+  'acl',
+  'bubblewrap',
+  'ca-certificates',
+  'git',
+  'iproute2',
+  'iptables',
+  'libatomic1',
+  'procps',
+  'runc',
+];
 
 export interface Machine extends Server {
   readonly name: string;
@@ -51,7 +61,7 @@ export async function makeWorld(scope: Pick<Scope, 'after'>, hasDocker: boolean)
   const bucket = await startMinio(scope, { address: network.hub, port: 9_000, within: network.inHub });
   const site = {
     scope,
-    root: await debianRoot('rented', PACKAGES),
+    root: await debianRoot('hosted', PACKAGES),
     laptop: await makeLaptop(home, repliesOf(bucket)),
     internet: await serveInternet(scope, outside, pebble, home),
     mirror: hasDocker ? await serveMirror(outside) : null,
