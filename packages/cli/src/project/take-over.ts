@@ -106,7 +106,7 @@ async function takeOldFiles(
     return declined('init-unrecognised', reason, `Run: ${dialogue.commandWith(...flags)}`);
   }
   dialogue.say(`${reason}, so Idunn takes that instead. --compose overrules this.`);
-  return client.changeProject(target, { files });
+  return client.changeProject(target, { files: [...files] });
 }
 
 /** The old `.env` fits the data, so it takes the place of the clone's. Of a committed one, only its changes count. */
