@@ -1,10 +1,13 @@
 import type { GitSource, SecretSources } from '@idunn/drivers';
 import { openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { FALLBACK_RECIPE, hostKeyOf, type SourcePort } from '@idunn/release';
+import { FALLBACK_RECIPE, hostKeyOf, type SourceFacts, type SourcePort } from '@idunn/release';
 import type { AgentHome } from './home.ts';
 
 const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;
+
+/** With `push`, the driver takes a commit that the daemon has uploaded, and does not ask the origin for it. */
+const orUploaded = (facts: SourceFacts): SourceFacts & { readonly push: true } => ({ ...facts, push: true });
 
 /**
  * Fetches exactly the frozen commit with this machine's own credentials, and stages it only if its recipe matches the
@@ -53,11 +56,18 @@ export async function frozenSource(
     pushed: (...asked) => git.pushed(...asked),
     forgetPushed: (...request) => git.forgetPushed(...request),
     resolve: (request, signal) => git.resolve(request, signal),
-    addHistory: async (...request) => (await git.addHistory?.(...request)) ?? ok(null),
+    addHistory: async (target, facts, ...rest) =>
+      (await git.addHistory?.(target, orUploaded(facts), ...rest)) ?? ok(null),
     async stage(target, facts, stage, signal, listener) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;
       const isBound = recipePath === FALLBACK_RECIPE;
-      const frozen = { ...facts, target, selection: 'pinned-object', submodules, collidingNames: 'keep' } as const;
+      const frozen = {
+        ...orUploaded(facts),
+        target,
+        selection: 'pinned-object',
+        submodules,
+        collidingNames: 'keep',
+      } as const;
       const found = await git.resolve(isBound ? { ...frozen, fallbackRecipe: '' } : frozen, signal);
       if (!found.ok) return here(found, origin);
       if (!isBound && found.value.facts.recipeDigest !== facts.recipeDigest) {
@@ -65,7 +75,7 @@ export async function frozenSource(
           refusal('stage-mismatch', `On ${machine}, ${recipePath} of ${commit} is not the plan's recipe.`),
         );
       }
-      return here(await git.stage(target, facts, stage, signal, listener), origin);
+      return here(await git.stage(target, orUploaded(facts), stage, signal, listener), origin);
     },
   };
 }

@@ -8,7 +8,6 @@ import {
   createBuildShelf,
   namedBuild,
   orDiskRefusal,
-  PUSHED_ORIGIN,
   packArchive,
   projectOf,
   type ReleasePort,
@@ -78,8 +77,7 @@ export function createTransfers(
     prepare: ({ target, source, prebuilt, ...rest }, last) =>
       here(`Reading the uploads of ${target}`, async () => {
         if ('schema' in rest) served.set(target, last);
-        const commits =
-          source.origin === PUSHED_ORIGIN ? await git.pushed(target, new AbortController().signal) : ok([]);
+        const commits = 'package' in rest ? ok([]) : await git.pushed(target, new AbortController().signal);
         if (!commits.ok) return commits;
         const wanted = prebuilt?.artifacts.map(({ sha256 }) => sha256) ?? [];
         const build = namedBuild({ source, ...rest });

@@ -162,3 +162,4 @@ export {
 export type { BatchConditions as BatchGuards } from './store/port.ts';
 export type { LockAttempt as Held } from './system/process-lock.ts';
 export { compareToolVersions, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from './tools.ts';
+export { unitRestrictions } from './unit-restrictions.ts';

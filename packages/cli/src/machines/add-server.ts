@@ -8,9 +8,12 @@ import { reasonIn } from '../region/members.ts';
 import { destinationOf, type SshHost } from '../remote/host.ts';
 import type { SshDestination } from '../remote/ssh.ts';
 import { printLines } from '../render/print.ts';
-import { installOnServer, runForJson } from '../server/further.ts';
+import { destinationAt, installOnServer, runForJson } from '../server/further.ts';
+import { surveyServer } from '../server/survey.ts';
 
 export interface AddMachineOptions extends Pick<ConnectMachineRequest, 'name' | 'address' | 'reason'> {
+  /** Gives a member this command's build. */
+  readonly update?: true;
   readonly yes?: boolean | undefined;
   readonly archive?: string | undefined;
 }
@@ -31,7 +34,7 @@ async function realHostOf({ host, configuration }: SshDestination): Promise<stri
   return /^hostname ([\w.:-]+)$/m.exec(shown?.stdout ?? '')?.[1] ?? host.name;
 }
 
-/** Makes a server a machine of the fleet. For a member, it updates and restarts the agent, and services run on. */
+/** Makes a server a machine of the fleet. For a member, it restarts the agent, and services run on. */
 export async function addMachineBySsh(
   { environment, client, server, json }: Context,
   host: SshHost,
@@ -42,7 +45,10 @@ export async function addMachineBySsh(
   // Nothing is installed for a daemon that is away or too old.
   const reached = await client.prepareMachines({ services: [] });
   if (!reached.ok) return reached;
-  const wanted = { daemon: false, update: true, later: [START_AGENT], yes, json, archive };
+  const surveyed = await surveyServer(destinationAt(environment, host));
+  if (!surveyed.ok) return surveyed;
+  const [update, later] = surveyed.value.hasAgent ? [options.update === true, []] : [true, [START_AGENT]];
+  const wanted = { daemon: false, surveyed: surveyed.value, update, later, yes, json, archive };
   const installed = await installOnServer(environment, host, wanted);
   if (!installed.ok) return installed;
   const { destination, survey } = installed.value;
@@ -74,7 +80,7 @@ export async function machineAddServer(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  return show(opened.value, addMachineBySsh(opened.value, host, options), ({ name, url }) => [
+  return show(opened.value, addMachineBySsh(opened.value, host, { ...options, update: true }), ({ name, url }) => [
     `${name} is connected to ${new URL(url).host}${url.startsWith('wss:') ? ' by TLS' : ''}. Its agent starts at boot.`,
     `Next: ${opened.value.server?.idunn ?? 'idunn'} move SERVICE ${name}`,
   ]);

@@ -24,6 +24,8 @@ export interface FurtherServerOptions {
   readonly update?: boolean;
   /** The caller's own steps, for the list that the user confirms. */
   readonly later?: readonly string[];
+  /** If the caller has surveyed the server already. */
+  readonly surveyed?: SurveyedServer;
   readonly yes?: boolean | undefined;
   readonly json?: boolean | undefined;
   readonly archive?: string | undefined;
@@ -49,19 +51,30 @@ export const notConfirmed = (): Answer<never> =>
 export async function installOnServer(
   environment: Environment,
   typed: SshHost,
-  { daemon, docker = false, update = false, later = [], yes = false, json = false, archive }: FurtherServerOptions,
+  {
+    daemon,
+    docker = false,
+    update = false,
+    later = [],
+    surveyed,
+    yes = false,
+    json = false,
+    archive,
+  }: FurtherServerOptions,
 ): Promise<Answer<FurtherServer>> {
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
-  const survey = await surveyServer(destinationAt(environment, typed));
+  const survey = surveyed ? answered(surveyed) : await surveyServer(destinationAt(environment, typed));
   if (!survey.ok) return survey;
   const needed = planServerSetup(typed, survey.value, false);
   const planned = needed.ok && update ? await withUpdate(needed.value, survey.value, archive) : needed;
   if (!planned.ok) return planned;
   const { host, ...plan } = planned.value;
   const destination = destinationAt(environment, host);
-  if (!isEmpty(plan)) {
+  if (!isEmpty(plan) || later.length > 0) {
     say(...planLines(environment, planned.value, archive, daemon ? [START_DAEMON, ...later] : later));
     if (!(await isConfirmed(environment, { yes, json }))) return notConfirmed();
+  }
+  if (!isEmpty(plan)) {
     const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }

@@ -12,6 +12,7 @@ const BARE: SurveyedServer = {
   hasSystemd: true,
   hasApt: true,
   hostName: 'web1',
+  hasAgent: false,
   hasOwnFleet: false,
   missing: ['git'],
   installed: null,

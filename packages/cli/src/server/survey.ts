@@ -17,6 +17,8 @@ export interface SurveyedServer {
   readonly hasApt: boolean;
   /** The user has a fleet in the home directory, which needs no root. */
   readonly hasOwnFleet: boolean;
+  /** `idunn machine add` has installed an agent that starts at boot. */
+  readonly hasAgent: boolean;
   /** Debian's names of the packages that Idunn needs and does not find. */
   readonly missing: readonly string[];
   readonly installed: InstalledIdunn | null;
@@ -47,6 +49,7 @@ else fact privilege password; fi
 [ -d /run/systemd/system ] && fact systemd yes
 has apt-get && fact apt yes
 [ -f "$HOME/.config/idunn/fleet.toml" ] && fact fleet yes
+grep -qs /opt/idunn-agent /etc/systemd/system/idunn-*.service && fact agent yes
 missing=
 has git || missing="$missing git"
 has bwrap || missing="$missing bubblewrap"
@@ -78,6 +81,7 @@ export async function surveyServer(destination: SshDestination): Promise<Answer<
     hasSystemd: facts.has('systemd'),
     hasApt: facts.has('apt'),
     hasOwnFleet: facts.has('fleet'),
+    hasAgent: facts.has('agent'),
     missing: facts.get('missing')?.match(/\S+/g) ?? [],
     installed: facts.has('version') ? { version, build, ...place } : null,
   });

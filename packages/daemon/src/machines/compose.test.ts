@@ -144,13 +144,16 @@ test('the next daemon knows the last two signers of a target without asking its 
 
 test('a machine that is added by ssh joins at a pinned certificate, and only its own agent can join again', async (t) => {
   const { context, parts, port, free, joinWith } = await bench(t);
-  await free();
   const [seed, stranger] = [freshSeed(), freshSeed()];
   const request = { ssh: 'ssh://root@web2', hostName: 'Web2.example.org', address: { host: '127.0.0.1', port } };
-  const connect = (own: typeof seed) => {
+  const connect = (own: typeof seed, address = request.address) => {
     const publicKey = publicKeyOf(signingKeyFromSeed(own).privateKey);
-    return connectMachine(context, { ...parts, own: [] }, { ...request, publicKey }, BY);
+    return connectMachine(context, { ...parts, own: [] }, { ...request, address, publicKey }, BY);
   };
+  const taken = await bench(t);
+  const elsewhere = { host: '127.0.0.1', port: taken.port };
+  assert.equal(codeOf(await connect(seed, elsewhere)), 'hub-cannot-listen');
+  await Promise.all([free(), taken.free()]);
   const { name, urls, code } = must(await connect(seed));
   const [url = ''] = urls;
   assert.equal(name, 'web2');
@@ -159,6 +162,7 @@ test('a machine that is added by ssh joins at a pinned certificate, and only its
   assert.equal(await joinWith({ url, code }, seed), 'ok');
 
   assert.equal(codeOf(await connect(stranger)), 'machine-exists');
+  assert.equal(codeOf(await connect(seed, elsewhere)), 'hub-cannot-listen', 'a member keeps the listener');
   const again = must(await connect(seed));
   assert.deepEqual([again.urls, again.isKnown], [urls, true]);
   assert.equal(await joinWith({ url, code: again.code }, stranger), 'join-code-used');

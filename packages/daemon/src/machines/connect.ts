@@ -9,8 +9,6 @@ import { nameOfHost } from './host-name.ts';
 import { ensureListener, urlsToTry } from './own-listener.ts';
 import { storeSshAddress } from './ssh-address.ts';
 
-const OTHER_NAME = 'Give the new machine another name with --name NAME.';
-
 /** An agent that has joined keeps its name, even if its server has got another. */
 function chooseName({ machines }: DaemonContext, request: ConnectMachineRequest): Outcome<string> {
   const members = machines.entries().filter(({ removed, publicKey }) => removed === null && publicKey !== null);
@@ -23,10 +21,12 @@ function chooseName({ machines }: DaemonContext, request: ConnectMachineRequest)
     const remedy = `Leave out --name. To rename it, first run idunn machine remove ${own.name}.`;
     return not(`${request.ssh} has joined as ${own.name}.`, remedy);
   }
+  const rename = `If this is another server, run idunn machine add ${request.ssh} --name NAME.`;
   // `idunn move` knows the daemon's machine by its host name.
-  if (name === nameOfHost(hostname())) return not(`The daemon’s own machine is called ${name}.`, OTHER_NAME);
+  if (name === nameOfHost(hostname()))
+    return not(`The daemon’s own machine is called ${name}, and needs no agent.`, rename);
   if (members.every((one) => one.name !== name)) return ok(name);
-  const remedy = `${OTHER_NAME} If it replaces a lost one, first run idunn machine remove ${name} --destroyed.`;
+  const remedy = `${rename} If it replaces a lost one, first run idunn machine remove ${name} --destroyed.`;
   return not(`Another agent has joined as ${name}.`, remedy);
 }
 

@@ -14,7 +14,6 @@ import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';
 import { sealSecretFor } from './secrets.ts';
-import { createStoreDirectories } from './store-directories.ts';
 import { whyTooOld } from './too-old.ts';
 
 export { isOpenInvitation, JOIN_CODE_MS, makeJoinCode } from '@idunn/machine';
@@ -132,10 +131,8 @@ export class RunningHub {
         const generated = await generateSecrets(this.#context, plan.target, plannedSecrets(plan));
         if (!generated.ok) return generated;
         const accepted = await release.accepts(plan);
-        if (!accepted.ok) return accepted;
-        await machines.noteSigner(name, plan.target, plan.signer);
-        const created = await createStoreDirectories(this.#context, this.portsOf(name), plan);
-        return created.ok ? accepted : created;
+        if (accepted.ok) await machines.noteSigner(name, plan.target, plan.signer);
+        return accepted;
       },
     });
   }

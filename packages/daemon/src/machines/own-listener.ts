@@ -17,6 +17,7 @@ const FIRST_PORT = 7443;
 /** It holds the certificate and its key, so that no crash leaves one without the other. */
 const PEM_FILE = 'agent-listener.pem';
 const LINK_LOCAL = /^(?:fe80:|169\.254\.)/i;
+const ANY_HOST = /^[0.:]+$/;
 const CANDIDATES_LIMIT = 16;
 
 /** Where agents may reach the daemon. `own` are the addresses of this machine's interfaces. */
@@ -54,19 +55,39 @@ export function urlsToTry(settings: MachinesSettings, addresses: DaemonAddresses
     return url.href;
   };
   if (address !== undefined) return [at(address.host)];
-  const isEverywhere = isGenerated(settings) && /^[0.:]+$/.test(addressOf(settings.listen).host);
+  const isEverywhere = isGenerated(settings) && ANY_HOST.test(addressOf(settings.listen).host);
   return [...new Set([written, ...(isEverywhere ? hostsOf(addresses).map(at) : [])])];
 }
 
-/** Keeps a table that the operator wrote. It replaces a certificate that is lost, as on a restored server. */
+/** An address that no interface has may be forwarded to any of them. */
+function listensAt({ listen }: MachinesSettings, { address, own }: DaemonAddresses): boolean {
+  const { host, port } = addressOf(listen);
+  if (address === undefined) return true;
+  return (
+    (address.port ?? port) === port && (ANY_HOST.test(host) || address.host === host || !own.includes(address.host))
+  );
+}
+
+/**
+ * Keeps a table that the operator wrote. Its own table follows `--address` until an agent has joined. It replaces a
+ * certificate that is lost, as on a restored server.
+ */
 export async function ensureListener(
-  { fleet, directories }: Pick<DaemonContext, 'fleet' | 'directories'>,
+  { fleet, directories, machines }: Pick<DaemonContext, 'fleet' | 'directories' | 'machines'>,
   addresses: DaemonAddresses,
 ): Promise<Outcome<MachinesSettings>> {
   const written = (await fleet.read()).fleet.machines;
   if (written !== undefined && !isGenerated(written)) return ok(written);
-  const port = addresses.address?.port ?? (await freePort(join(fleet.directory, 'bindings'), FIRST_PORT));
-  const place = written ?? newListener(addresses, port);
+  const isInUse = machines.entries().some(({ publicKey, removed }) => publicKey !== null && removed === null);
+  const kept = isInUse || addresses.address === undefined ? written : undefined;
+  if (kept !== undefined && !listensAt(kept, addresses)) {
+    const reason = `The daemon listens on ${kept.listen}, where other machines have joined.`;
+    const remedy = 'Leave out --address. Or change [machines] in fleet.toml, and repeat idunn machine add for each.';
+    return refused(refusal('hub-cannot-listen', reason, { remedy }));
+  }
+  const chosen = addresses.address?.port ?? (written && addressOf(written.listen).port);
+  const port = chosen ?? (await freePort(join(fleet.directory, 'bindings'), FIRST_PORT));
+  const place = kept ?? newListener(addresses, port);
   if (place === null) {
     const remedy = 'Name the address at which the new machine reaches this one: --address HOST';
     return refused(refusal('machines-not-configured', 'The daemon’s machine has no network address.', { remedy }));

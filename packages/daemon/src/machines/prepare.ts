@@ -7,6 +7,7 @@ import { type Feature, featuresOfPlan, needsOfBinding, PROJECT_STORE, type Servi
 import type { DaemonContext } from '../context.ts';
 import { builtLast, servedLast } from '../verify/dossier.ts';
 import type { Hosts } from './hosts.ts';
+import { whyOtherLanguage } from './languages.ts';
 import { asRefused, notAttached } from './refusals.ts';
 import { sshAddressOf } from './ssh-address.ts';
 
@@ -22,6 +23,8 @@ const EVERYDAY: readonly Feature[] = [
   'export',
 ];
 const NOTHING = { features: [], programs: [], paths: [], grants: [], users: [] } as const;
+
+type Machines = Pick<Hosts, 'agentOf' | 'local'>;
 
 async function needsOn(
   context: DaemonContext,
@@ -53,8 +56,17 @@ async function createRoot(context: DaemonContext, machine: string, setup: AgentS
   return setup.createRoot(target, state.root, compose === undefined ? [] : [join(state.root, PROJECT_STORE.path)]);
 }
 
+/** Compares the service's languages on its last machine with those on `name`. A lost machine cannot be asked. */
+async function whyUnfit({ store }: DaemonContext, hosts: Machines, name: string, needs: ServiceNeeds) {
+  const last = (await builtLast(store, needs.target))?.plan.machine ?? name;
+  const [from, to] = [hosts.agentOf(last), hosts.agentOf(name)];
+  if (last === name || to === null || (from !== null && from.link.standing().kind !== 'attached')) return null;
+  return whyOtherLanguage(needs, from?.host ?? hosts.local.facts, { name, host: to.host });
+}
+
 async function prepareOne(
   context: DaemonContext,
+  hosts: Machines,
   { name, ssh }: Pick<UnpreparedMachine, 'name' | 'ssh'>,
   setup: AgentSetup,
   services: readonly string[],
@@ -68,8 +80,10 @@ async function prepareOne(
     const publicKey = context.machines.entry(name)?.publicKey ?? '';
     return ok({ name, ssh, publicKey, command: (await setup.describe()).command, missing });
   }
-  for (const target of services) {
-    const created = await createRoot(context, name, setup, target);
+  for (const service of needs) {
+    const unfit = await whyUnfit(context, hosts, name, service);
+    if (unfit !== null) return refused(unfit);
+    const created = await createRoot(context, name, setup, service.target);
     if (!created.ok) return created;
   }
   return ok(null);
@@ -81,7 +95,7 @@ async function prepareOne(
  */
 export async function prepareMachines(
   context: DaemonContext,
-  hosts: Pick<Hosts, 'agentOf'>,
+  hosts: Machines,
   { services, machine, forMove }: PrepareMachinesRequest,
 ): Promise<Outcome<MachinePreparation>> {
   const answer: MachinePreparation = { schema: 'idunn.machine-preparation/v1', machines: [] };
@@ -96,7 +110,9 @@ export async function prepareMachines(
     if (remote !== null && isNamed && !isAttached) return refused(notAttached(name));
     // An older agent names what it lacks when it refuses the plan.
     if (remote?.setup === undefined || !isAttached || (!isNamed && ssh === null)) continue;
-    const prepared = await prepareOne(context, { name, ssh }, remote.setup, there, forMove === true).catch(asRefused);
+    const prepared = await prepareOne(context, hosts, { name, ssh }, remote.setup, there, forMove === true).catch(
+      asRefused,
+    );
     if (!prepared.ok) return prepared;
     if (prepared.value !== null) answer.machines.push(prepared.value);
   }

@@ -3,9 +3,10 @@ import { MachineSilent } from '@idunn/authority';
 import type { DriverTrial } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AgentProjects, RemotePorts } from '@idunn/machine';
-import { type CommitReader, type OtherMachine, PUSHED_ORIGIN, refusedCell } from '@idunn/release';
+import { type AnyPlan, type CommitReader, type OtherMachine, refusedCell } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Agents } from './agents.ts';
+import { packerOf } from './commits.ts';
 import { placesOfMachine, refusalOfAgent } from './refusals.ts';
 import type { UploadSources } from './transfers.ts';
 
@@ -43,20 +44,27 @@ export function machineForPlanning(
     ...other.value,
     projects() {
       const projects = projectsOn(context, machine, remote);
-      return projects.ok ? ok(withUploads(projects.value, remote, source)) : projects;
+      return projects.ok
+        ? ok(withUploads(projects.value, remote, (subject) => packerOf(context, source, { ...subject, machine })))
+        : projects;
     },
   });
 }
 
-/** Only the daemon has a pushed commit, so each reading first sends it if the agent lacks it. */
-function withUploads(reader: CommitReader, { transfers }: RemotePorts, source: UploadSources['source']): CommitReader {
+/** Each reading first sends the commit, if the agent lacks it and cannot fetch it. */
+function withUploads(
+  reader: CommitReader,
+  { transfers }: RemotePorts,
+  packerFor: (subject: Pick<AnyPlan, 'target' | 'source'>) => ReturnType<typeof packerOf>,
+): CommitReader {
   async function upload(...[{ target }, facts, signal]: Parameters<CommitReader['survey']>): Promise<Outcome<unknown>> {
-    if (facts.origin !== PUSHED_ORIGIN || transfers === undefined) return ok(null);
     const subject = { target, source: facts };
+    const packCommit = await packerFor(subject);
+    if (packCommit === null || transfers === undefined) return ok(null);
     const held = await transfers.prepare(subject, null);
     if (!held.ok || held.value.commits[0] === facts.commit) return held;
     const wanted = { target, commit: facts.commit, known: held.value.commits };
-    return source.packPushed(
+    return packCommit(
       wanted,
       (pack, tags) => transfers.upload(subject, { kind: 'commit', tags }, pack, signal),
       signal,

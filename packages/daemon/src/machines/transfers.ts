@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { RemotePorts, UploadKind } from '@idunn/machine';
@@ -9,7 +8,6 @@ import {
   forgetUploads,
   namedBuild,
   orDiskRefusal,
-  PUSHED_ORIGIN,
   packExport,
   projectOf,
   type ReleaseProgress,
@@ -19,10 +17,11 @@ import {
 } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { builtLast } from '../verify/dossier.ts';
+import { type CommitSource, packerOf } from './commits.ts';
 
 /** Where the daemon keeps what it may have to upload. */
 export interface UploadSources {
-  readonly source: Pick<GitSource, 'packPushed'>;
+  readonly source: CommitSource;
   readonly builds: Pick<BuildShelf, 'directoryOf' | 'forget'>;
 }
 
@@ -48,10 +47,10 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       : (context.fleet.last.fleet.bindings.get(target)?.binding.source.builders ?? []);
     const build = builders.length === 0 ? null : namedBuild(plan);
     const taken = build === null ? null : await builds.directoryOf(build);
-    const [isPushed, files] = [facts.origin === PUSHED_ORIGIN, uploadsOf(plan)];
+    const [packCommit, files] = [await packerOf(context, source, plan), uploadsOf(plan)];
     // A project's build takes unchanged images from the last release, so the agent must learn which that is.
     const isProject = projectOf(plan.launch) !== null;
-    if (!isProject && !isPushed && files.length === 0 && taken === null) return ok(null);
+    if (!isProject && packCommit === null && files.length === 0 && taken === null) return ok(null);
     if (transfers === undefined) return tooOld(plan, 'uploads');
 
     const last = await builtLast(context.store, target);
@@ -63,9 +62,9 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       progress({ step: 'upload', text: `sending ${name} to ${machine}` });
       return transfers.upload(plan, what, bytes, signal);
     };
-    if (isPushed && commits[0] !== facts.commit) {
+    if (packCommit !== null && commits[0] !== facts.commit) {
       const wanted = { target, commit: facts.commit, known: commits };
-      const sent = await source.packPushed(
+      const sent = await packCommit(
         wanted,
         (pack, tags) => send(facts.commit, { kind: 'commit', ...(isProject && { tags }) }, pack),
         signal,

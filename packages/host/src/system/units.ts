@@ -4,7 +4,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, ownUser, refusal, refused, unitRestrictions } from '@idunn/kernel';
 import { type AgentCheck, type AgentStart, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 const ANSWER_MS = 20_000;
@@ -50,6 +50,7 @@ export const unitText = ({ name, argv, isSystem }: AgentStart, path: string): st
     'KillMode=process',
     'Delegate=yes',
     'TasksMax=infinity',
+    ...(isSystem ? unitRestrictions('system') : []),
     '',
     '[Install]',
     `WantedBy=${isSystem ? 'multi-user' : 'default'}.target`,

@@ -68,7 +68,7 @@ export function planDocker({ osRelease, missing, provider }: DockerFacts): Docke
   if (provider === null && Number(version) < known.from) {
     return byHand(
       `The Compose of ${field('NAME') ?? id} ${version} is too old. Install Docker’s own packages on the server, ` +
-        `as ${GUIDE}${id}/ shows. Then run idunn up in your repository.`,
+        `as ${GUIDE}${id}/ shows. Then repeat the command.`,
     );
   }
   const packages = missing.flatMap((part) => (provider === null ? known.packages : OF_DOCKER)[part]);

@@ -1,5 +1,5 @@
 import { FLEET_ENDED_STATUS } from '@idunn/client';
-import { digestJson } from '@idunn/kernel';
+import { digestJson, unitRestrictions } from '@idunn/kernel';
 import { fleetLine } from '../system/unit.ts';
 import { environmentFile, type SetupFacts } from './model.ts';
 
@@ -52,19 +52,7 @@ function serviceLines({ fleet, command, unit }: UnitFacts): string[] {
     'KillMode=process',
     'Delegate=yes',
     'TasksMax=infinity',
-    '# Every service and build step inherits these. Add no mount namespace, such as PrivateTmp or ProtectSystem.',
-    'UMask=0022',
-    'NoNewPrivileges=yes',
-    'LockPersonality=yes',
-    'RestrictRealtime=yes',
-    'SystemCallFilter=~@clock @cpu-emulation @module @obsolete @raw-io @reboot @swap',
-    'SystemCallErrorNumber=EPERM',
-    ...(system
-      ? [
-          'CapabilityBoundingSet=~CAP_SYS_MODULE CAP_SYS_BOOT CAP_SYS_TIME CAP_SYS_RAWIO CAP_SYS_PACCT CAP_SYSLOG',
-          'CapabilityBoundingSet=~CAP_MAC_ADMIN CAP_MAC_OVERRIDE CAP_AUDIT_CONTROL CAP_WAKE_ALARM',
-        ]
-      : []),
+    ...unitRestrictions(unit.manager),
   ];
 }
 
