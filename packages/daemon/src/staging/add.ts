@@ -6,6 +6,7 @@ import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init'
 import { type Outcome, ok } from '@idunn/kernel';
 import { isClusterBinding, serverStoreOf } from '@idunn/release';
 import { serverOfStore } from '../fleet/apps.ts';
+import { shownName } from '../move/view.ts';
 import { grantBinding } from '../new-service/add.ts';
 import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
 import { serverOf } from '../previews/data.ts';
@@ -28,11 +29,12 @@ const FIRST_PART_PORT = 19_000;
 export async function addStaging(work: StagingWork): Promise<Outcome<StagingChange>> {
   const { context, request, app, target } = work;
   const [existing] = membersOf(work);
-  const machine = request.machine ?? machineOf(work, (existing ?? app.binding).node);
-  if (machine !== machineOf(work, machine))
-    return cannot(`The fleet has no machine ${machine}.`, `To add it, name its ssh address: --on root@${machine}`);
+  const machine = machineOf(work, request.machine ?? (existing ?? app.binding).node);
+  const named = request.machine ?? machine;
+  if (named !== machine && named !== shownName(machine))
+    return cannot(`The fleet has no machine ${named}.`, `To add it, name its ssh address: --on root@${named}`);
   if (existing !== undefined && machineOf(work, existing.node) !== machine)
-    return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${machine}`);
+    return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${named}`);
   const notes = existing === undefined ? await writeBindings(work, machine) : ok([`${target} exists already.`]);
   if (!notes.ok) return notes;
   for (const member of membersOf(work)) {

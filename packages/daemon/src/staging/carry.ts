@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/release';
 import type { PushParts } from '../api/push-routes.ts';
+import { shownName } from '../move/view.ts';
 import { pushParts } from '../pushes.ts';
 import type { StagedBuild, StagingCall } from './work.ts';
 
@@ -35,7 +36,7 @@ export async function carryBuild(
 ): Promise<Outcome<unknown>> {
   const { drivers, progress } = work;
   if (plan.machine === to.machine) return ok(null);
-  progress(`Copying the build of ${plan.target} from ${plan.machine} to ${to.machine}`);
+  progress(`Copying the build of ${plan.target} from ${shownName(plan.machine)} to ${shownName(to.machine)}`);
   return drivers.hosts.withFiles(plan, release, async (root): Promise<Outcome<unknown>> => {
     for (const id of projectOf(plan.launch) === null ? [] : await builtImages(root)) {
       const carried = await carryImage(work, id, plan, to);
