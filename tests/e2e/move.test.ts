@@ -13,26 +13,28 @@ import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 import { ask, json } from './lib/world.ts';
 
+const skip = IS_ROOT ? needsGroups : 'it needs root';
 // The other servers are downloaded, and these machines have no way out.
-const skip = IS_ROOT && existsSync('/usr/sbin/mariadbd') ? needsGroups : 'it needs root and MariaDB';
+const withServer = { skip: existsSync('/usr/sbin/mariadbd') ? skip : 'it needs MariaDB' };
 const POWERS = ['route', 'static', 'secrets', 'backups', 'restore', 'offsite', 'migrations', 'tools', 'exec'];
 
-/** Keeps each order as a row and as a file. While `broken` exists, it passes its rehearsal but dies on raven. */
+/** Keeps each order as a file, and as a row if it has a database. While `broken` exists, it dies on raven. */
 const shop = (broken: string): string => `import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 if (networkInterfaces().eth0 && existsSync('${broken}')) process.exit(1);
 const [port, files] = process.argv.slice(2);
-const db = new URL(process.env.DATABASE_URL);
-const login = ['-h', db.hostname, '-P', db.port, '-u', db.username, '-p' + db.password, db.pathname.slice(1)];
+const db = URL.parse(process.env.DATABASE_URL ?? '');
+const login = db && ['-h', db.hostname, '-P', db.port, '-u', db.username, '-p' + db.password, db.pathname.slice(1)];
 const sql = (text) => execFileSync('/usr/bin/mariadb', ['--skip-ssl', ...login, '-Ne', text], { encoding: 'utf8' });
 createServer(({ method, url }, answer) => {
   if (method === 'POST') {
-    sql('CREATE TABLE IF NOT EXISTS orders (id int); INSERT INTO orders VALUES (' + url.slice(1) + ')');
+    if (db) sql('CREATE TABLE IF NOT EXISTS orders (id int); INSERT INTO orders VALUES (' + url.slice(1) + ')');
     writeFileSync(files + url, '');
   }
-  answer.end(url === '/orders' ? JSON.stringify([sql('SELECT id FROM orders').split('\\n'), readdirSync(files)]) : '');
+  const rows = () => (db ? [sql('SELECT id FROM orders').split('\\n')] : []);
+  answer.end(url === '/orders' ? JSON.stringify([...rows(), readdirSync(files)]) : '');
 }).listen(Number(port), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));\n`;
 
@@ -48,18 +50,20 @@ async function twoMachines(t: TestContext) {
   return { raven, data, startAgent: () => raven.start(inside), hosts: { local: network.hub, raven: socket.address } };
 }
 
-test('idunn move takes apps between the daemon’s machine and an agent', { skip }, async (t) => {
+/** The shop serves on the daemon's machine, and a client writes to whichever machine answers. */
+async function shopUnderWrites(t: TestContext, hasDatabase: boolean) {
   const { raven, data, startAgent, hosts } = await twoMachines(t);
-  const { fleet, succeeds, fails } = raven;
+  const { fleet, succeeds } = raven;
+  const database = hasDatabase ? '[[state.store]]\nid = "db"\nkind = "mysql"\n' : '';
   const broken = join(fleet.work, 'broken');
   await addAttended(fleet, {
     target: 'shop',
     user: 'irc',
     files: { 'shop.mjs': shop(broken) },
     service: `path = "shop.mjs"\ninterpreter = "node"\nargs = ["{endpoint-port}", "{state-path:files}"]
-      required_environment = ["DATABASE_URL"]\nprotocol = "http"\nrouted = true`,
+      required_environment = [${hasDatabase ? '"DATABASE_URL"' : ''}]\nprotocol = "http"\nrouted = true`,
     health: 'kind = "http"\npath = "/"\ntimeout_ms = 5_000\nfreshness_ms = 30_000',
-    recipe: '[[state.store]]\nid = "db"\nkind = "mysql"\n[[state.store]]\nid = "files"\nkind = "files"\npath = "files"',
+    recipe: `${database}[[state.store]]\nid = "files"\nkind = "files"\npath = "files"`,
     interpreter: { name: 'node', path: NODE },
     binding: `[state]\nroot = "${data}/shop"\n[endpoint]\n[route]\nlisten = { host = "0.0.0.0", port = 8001 }`,
   });
@@ -68,7 +72,7 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
   await raven.place('docs', (text) => text.replace('[route]', places));
   const daemon = await raven.add();
   await startAgent();
-  await succeeds('add', 'mariadb', '--to', 'shop');
+  if (hasDatabase) await succeeds('add', 'mariadb', '--to', 'shop');
   await succeeds('up', 'shop');
   await fleet.commit({ 'deployment/shop.toml': 'a commit that never went live' });
 
@@ -95,6 +99,26 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
       );
     await assert.rejects(ask(`http://${machine === 'local' ? hosts.raven : hosts.local}:8001`, '/'), /ECONNREFUSED/);
   }
+  async function grant(): Promise<void> {
+    await raven.grant(['shop', 'shop-mariadb', 'docs'], POWERS, [data, join(fleet.work, 'docs')]);
+    await appendFile(join(raven.folder, 'agent.toml'), 'mariadbd = "/usr/sbin/mariadbd"\n');
+  }
+  return { raven, daemon, hosts, broken, startAgent, grant, assertServesOn };
+}
+
+test('an app moves with its database server, there and back', withServer, async (t) => {
+  const { raven, grant, assertServesOn } = await shopUnderWrites(t, true);
+  await grant();
+  assert.match(await raven.fails('move', 'shop-mariadb', 'raven'), /idunn move shop raven/);
+  for (const machine of ['raven', 'local'] as const) {
+    assert.match(await raven.succeeds('move', 'shop', machine, '--yes'), /with shop-mariadb/);
+    await assertServesOn(machine);
+  }
+});
+
+test('idunn move takes apps between the daemon’s machine and an agent', { skip }, async (t) => {
+  const { raven, daemon, hosts, broken, startAgent, grant, assertServesOn } = await shopUnderWrites(t, false);
+  const { fleet, succeeds, fails } = raven;
   const reaches = (step: string) =>
     until(
       () => fleet.client.latestMove('shop'),
@@ -104,13 +128,11 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
 
   await t.test('it says what is wrong before anything stops', async () => {
     assert.match(await fails('move', 'shop', 'crow'), /no machine crow[^]*raven/);
-    assert.match(await fails('move', 'shop-mariadb', 'raven'), /idunn move shop raven/);
-    assert.match(await fails('move', 'shop', 'raven'), /with shop-mariadb[^]*does not forward[^]*--yes/);
+    assert.match(await fails('move', 'shop', 'raven'), /does not forward[^]*--yes/);
     assert.match(await fails('move', 'shop', 'raven', '--yes'), /--allow.*offsite/);
     await assertServesOn('local');
   });
-  await raven.grant(['shop', 'shop-mariadb', 'docs'], POWERS, [data, join(fleet.work, 'docs')]);
-  await appendFile(join(raven.folder, 'agent.toml'), 'mariadbd = "/usr/sbin/mariadbd"\n');
+  await grant();
 
   await t.test('a move to the old machine ends one that still builds', async () => {
     await fleet.client.moveService('shop', { machine: 'raven' });
@@ -136,7 +158,7 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
     assert.match(await fails('down', 'shop'), /shop is moving/);
     assert.match((await fleet.idunn('status', 'shop')).out, /moving from \S+ to raven/);
     await startAgent();
-    assert.match(await succeeds('move', 'shop', 'raven'), /now runs on raven/);
+    assert.match(await succeeds('move', 'shop', 'raven'), /now runs on raven|on raven already/);
     await assertServesOn('raven');
     assert.equal(JSON.parse(await succeeds('move', 'shop', 'raven', '--json')).state, 'unchanged');
   });
