@@ -28,7 +28,7 @@ export const serviceMove = z.object({
   steps: z.array(z.string()),
   /** The progress of the last step, or what it waits for. */
   detail: z.string().nullable(),
-  /** What visitors see, and which DNS records to change. */
+  /** Which DNS records to change, or where to send the clients. */
   visitors: z.array(z.string()),
   /** What stays on the old machine. */
   notes: z.array(z.string()),

@@ -57,7 +57,7 @@ async function begin(
   { service, ...request }: Request,
   options: FleetMoveOptions,
 ): Promise<Answer<Move>> {
-  const { client, environment } = context;
+  const { client } = context;
   const planned = await client.moveService(service, { ...request, dryRun: true });
   // Naming the app's own machine ends a move that has not stopped it yet.
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
@@ -67,7 +67,7 @@ async function begin(
   const isRecovery = request.backups !== undefined;
   if (!isRecovery) {
     say(context, planLines(planned.value));
-    if (options.yes !== true && !(await agrees(environment, `Move ${service} to ${to}?`))) return notConfirmed();
+    if (options.yes !== true && !(await confirmOnce(context, planned.value))) return notConfirmed();
   }
   const listed = await client.machines();
   if (!listed.ok) return listed;
@@ -78,6 +78,14 @@ async function begin(
     if (!granted.ok) return granted;
   }
   return client.moveService(service, { ...request, ...reasonIn(options) });
+}
+
+/** If the new machine lacks a grant, the question about that also confirms the move. */
+async function confirmOnce(context: Context, { service, services, to }: Move): Promise<boolean> {
+  const found = await context.client.prepareMachines({ machine: to, services: [...services], forMove: true });
+  const asksForGrant = found.ok && found.value.machines.some(({ ssh }) => ssh !== null);
+  if (asksForGrant) say(context, ['The move begins as soon as you allow the following.']);
+  return asksForGrant || agrees(context.environment, `Move ${service} to ${to}?`);
 }
 
 async function follow(context: Context, begun: Move, { timeout = Infinity }: FleetMoveOptions): Promise<Answer<Move>> {

@@ -18,9 +18,13 @@ const servedOf = (own: readonly string[], listenHost: string): readonly string[]
   own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
 
 /** The record that leads a name to this server. Behind NAT, no interface has the public address. */
-export function recordFor(own: readonly string[], listenHost = '0.0.0.0'): string {
+export function recordFor(
+  own: readonly string[],
+  listenHost = '0.0.0.0',
+  otherwise = 'the public address that your hosting provider shows',
+): string {
   const open = servedOf(own, listenHost).filter((address) => !PRIVATE.test(address));
-  const best = open.find((one) => !isIPv6(one)) ?? open[0] ?? 'the public address that your hosting provider shows';
+  const best = open.find((one) => !isIPv6(one)) ?? open[0] ?? otherwise;
   return `an ${isIPv6(best) ? 'AAAA' : 'A'} record that points to ${best}`;
 }
 

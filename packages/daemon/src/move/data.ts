@@ -56,7 +56,8 @@ export async function tidy({ context, drivers, move, step }: MoveWork): Promise<
   const { route } = drivers.hosts.on(step.machine);
   for (const { target, backups } of move.members) {
     const name = (await drivers.moves.builtLast(target))?.plan.route?.name;
-    if (name !== undefined && (await route.read(name)).kind === 'seen') {
+    // A route that a failed start has only staged reads as absent, but holds its port.
+    if (name !== undefined) {
       const removed = await route.remove(name);
       if (!removed.ok) return removed;
     }

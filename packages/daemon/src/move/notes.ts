@@ -6,12 +6,13 @@ import { shownName } from './view.ts';
 
 /** `addresses` are those of the new machine. */
 export function visitorNotes(
-  move: Pick<ServiceMoveRecord, 'service' | 'from' | 'to' | 'isRecovery'>,
+  move: Pick<ServiceMoveRecord, 'service' | 'to' | 'isRecovery'>,
   plans: readonly AnyPlan[],
   addresses: readonly string[],
 ): string[] {
-  const [from, to] = [shownName(move.from), shownName(move.to)];
-  const notes = plans.flatMap(({ target, route }) => {
+  const to = shownName(move.to);
+  const record = recordFor(addresses, undefined, `the public address of ${to}`);
+  return plans.flatMap(({ target, route }) => {
     if (route === null) return [];
     const { names, listen, tls } = route;
     if (names.length === 0)
@@ -19,20 +20,18 @@ export function visitorNotes(
         ? `Send its clients to ${to}, where it listens on ${listen.host}:${listen.port}.`
         : [];
     const certificate = tls?.acme === true && !move.isRecovery ? ' The certificate moves with it.' : '';
-    return `In DNS, replace the records of ${names.join(' and ')} with ${recordFor(addresses)} (${to}).${certificate}`;
+    return `In DNS, replace the records of ${names.join(' and ')} with ${record}.${certificate}`;
   });
-  if (notes.length === 0 || move.isRecovery) return notes;
-  return [...notes, `${from} does not forward requests, so visitors who still reach it get an error.`];
 }
 
 export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[] {
   const from = shownName(machine);
   const states = plans.flatMap((plan) => (isStaticPlan(plan) ? [] : (plan.state ?? [])));
   if (states.length === 0) return [];
+  const roots = states.map(({ root }) => root).join(', ');
   const outside = states.flatMap(({ project }) => project?.unprotected ?? []);
   return [
-    `${from} keeps the earlier backups, and an unused copy of the data in ${states.map(({ root }) => root).join(', ')}.`,
-    'Only the data that a backup holds moves. Files outside the declared stores stay behind.',
+    `${from} keeps the earlier backups, and an unused copy of the data in ${roots}.`,
     ...(outside.length === 0 ? [] : [`These are in no backup, and do NOT move: ${outside.join(', ')}.`]),
   ];
 }

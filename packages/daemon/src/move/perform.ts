@@ -1,7 +1,8 @@
 import type { Command } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
+import { stageAt } from '@idunn/client/steps';
 import { messageOf, type Outcome, pause, type Refusal, refusal, refused } from '@idunn/kernel';
-import { refusalOfAgent } from '../machines/refusals.ts';
+import { notAttached, refusalOfAgent } from '../machines/refusals.ts';
 import { resultOf } from '../new-service/add.ts';
 import { readRecord } from '../records.ts';
 import { bind } from './bindings.ts';
@@ -42,12 +43,16 @@ export function performStep(work: MoveWork, operationId: string): Promise<StepRe
 
 /** The engine waits for a silent machine without a limit, because the command may have taken effect there (I10). */
 async function runCommand(work: MoveWork, command: Command): Promise<StepResult> {
-  const { engine, progress } = work;
+  const { engine, drivers, step, progress } = work;
+  let phase = '';
   using cleanup = new DisposableStack();
   cleanup.defer(
     engine.subscribe((event) => {
-      if (event.target === command.target && event.event === 'wait')
-        progress(event.wait && `waiting for ${event.wait.what}`);
+      if (event.target !== command.target || (event.event !== 'wait' && event.event !== 'phase')) return;
+      if (event.event === 'phase') phase = event.phase;
+      const stage = command.kind === 'up' ? stageAt(phase, event.event === 'wait' ? event.wait : null, false) : null;
+      const isSilent = drivers.hosts.on(step.machine).link?.standing().kind === 'silent';
+      progress(isSilent ? notAttached(step.machine).reason : (stage ?? null));
     }),
   );
   const receipt = await engine.submit(command);

@@ -1,14 +1,7 @@
 // The steps of a move that run while the app still serves (I7).
 import { type BackupFile, backupAt, pulledImages } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import {
-  awaitsCarriedBuild,
-  type Binding,
-  type BuildChoices,
-  codeVersionOfPlan,
-  type ReleaseProgress,
-  whyIncomplete,
-} from '@idunn/release';
+import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { MACHINE } from '../machine.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';
@@ -30,16 +23,18 @@ export async function build(work: MoveWork): Promise<Outcome<StepSuccess>> {
   if (!prepared.ok) return prepared;
   const choices = binding?.compose ? await imagesOfProject(work) : ok({});
   if (!choices.ok) return choices;
-  const progress: ReleaseProgress = (note) => work.progress(note.step);
+  const onInstall = (): void => work.progress('installing its programs');
   const planned = await drivers.release.planAny(
-    { target, fleet: fleet.value, choices: choices.value, progress },
+    { target, fleet: fleet.value, choices: choices.value, onInstall },
     signal,
   );
   if (!planned.ok) return planned;
   const { plan } = planned.value;
   const incomplete = awaitsCarriedBuild(plan) ? null : whyIncomplete(plan);
   if (incomplete !== null) return refused(incomplete);
-  const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, progress);
+  work.progress(null);
+  // Every reader of the status sees a move's progress, so the build's output is left out. A failure quotes it.
+  const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, () => {});
   const permitted = sealed.ok ? engine.releases.permit(sealed.value.build) : sealed;
   if (!permitted.ok) return permitted;
   const names = plan.route?.tls?.acme === true && !move.isRecovery ? plan.route.names : [];
