@@ -34,6 +34,8 @@ export async function backUp({
     const remedy = 'Rename that file, or end the program that writes it. Then move again.';
     return refused(refusal('backup-failed', `The copy of ${target} is incomplete: ${loss.text}.`, { remedy }));
   }
+  // A server's variables name the server itself, which its backup takes for another database.
+  if (memberOf(move, target).isServer) return ok({ file });
   const flaws = manifest.flaws.filter((flaw) => !snapshots.includes(flaw));
   return ok({ file, notes: flaws.map((flaw) => `${target}: ${flaw}.`) });
 }

@@ -58,7 +58,7 @@ async function whyMemberStays(
   if (record === null || record.stranded !== null || (record.admitted ?? servedSite(record)) === null)
     return notMovable(`${target} has no live version to move.`, `Run idunn up ${target} first.`);
   if (record.machine === move.from) return null;
-  const reason = `${move.service} is on ${shownName(move.from)}, and its part ${target} on ${shownName(record.machine)}.`;
+  const reason = `${target} is on ${shownName(record.machine)}, and its app on ${shownName(move.from)}.`;
   return notMovable(reason, `Take part_of out of the binding of ${target}, and move each by itself.`);
 }
 
