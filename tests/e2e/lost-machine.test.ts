@@ -87,7 +87,7 @@ async function staysDown(fleet: Fleet, ...targets: string[]): Promise<void> {
   for (const target of targets) {
     const { away } = await until(
       () => statusOf(fleet, target),
-      ({ down }) => down !== undefined,
+      ({ health }) => health === 'down',
     );
     assert.match(away?.reason ?? '', /was restored on/);
     assert.doesNotMatch(await must(fleet, 'history', target, '--json'), /continuity/);

@@ -11,7 +11,7 @@ import {
   writersOfFiles,
 } from '@idunn/release';
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
-import { whyNotClaimed, whyNotHome } from '../../decisions/region/home.ts';
+import { whyNotClaimed, whyNotHome, whyRestoredElsewhere } from '../../decisions/region/home.ts';
 import { isAfterOutOfMemory } from '../../decisions/restart/out-of-memory.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { targetOf } from '../../model/replica-name.ts';
@@ -175,7 +175,9 @@ export async function targetView(
     core.lookAtState?.(target),
   ]);
   const unread: Unread[] = [...stops.unread, ...(silence === null ? [] : [silence])];
-  if (rows?.kind === 'unknown' && !actor.isReplacingState) {
+  // The database server of a service that was restored elsewhere is down on purpose.
+  const hasLeft = whyRestoredElsewhere(core.ports.home?.standing(target)) !== null;
+  if (rows?.kind === 'unknown' && !actor.isReplacingState && !hasLeft) {
     unread.push({ code: 'lease-row-unreadable', detail: rows.because });
   }
   if (route?.kind === 'unknown' && contract?.proxy === undefined) {
