@@ -65,7 +65,12 @@ export async function replaceLostMachine(app: App, writer: Writer, lost: Machine
 
 /** Whether the daemon of the returned machine knows that the app is elsewhere, or its agent has been turned away. */
 async function hasDecided({ world, name }: App, returned: Machine): Promise<boolean> {
-  if (returned !== world.web1) return (await returned.sh('journalctl --boot')).includes(`status=${AGENT_REMOVED}/`);
+  if (returned !== world.web1) {
+    const code = await returned.sh(
+      `systemctl show --value --property ExecMainStatus idunn-main.${returned.name}.service`,
+    );
+    return Number(code) === AGENT_REMOVED;
+  }
   const answer = await clientOf(returned).status();
   return answer.ok && answer.value.targets.some(({ target, away }) => target === name && Boolean(away));
 }
