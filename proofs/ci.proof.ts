@@ -34,6 +34,9 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
   'preview reset': ['topic', '--service', 'notes'],
   'preview down': ['topic', '--service', 'notes'],
   'preview list': ['--service', 'notes'],
+  'ladder add': ['staging', '--service', 'notes'],
+  'ladder promote': ['staging', 'production', '--service', 'notes'],
+  'ladder copy': ['production', 'staging', '--service', 'notes'],
   // The key may read the rollout of its own service.
   'rollout status': ['ghostlight'],
   scale: ['notes', '2'],
