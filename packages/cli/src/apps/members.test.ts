@@ -23,7 +23,8 @@ async function deployedBy(t: TestContext, words: readonly string[], running: rea
     'GET /v1/status?target=shop': { schema: 'idunn.status/v1', faults: [], targets: targets.slice(0, 1) },
   });
   await run(environment(words));
-  const body = asked.find(({ what }) => what.startsWith('POST'))?.body as BatchRequest & BatchRequest['targets'][0];
+  const sent = asked.find(({ what }) => what === 'POST /v1/commands' || what === 'POST /v1/batches');
+  const body = sent?.body as BatchRequest & BatchRequest['targets'][0];
   return (body.targets ?? [body]).map(({ target, ref }) => (ref === null ? target : `${target}@${ref}`));
 }
 

@@ -76,7 +76,7 @@ test('a profile is one request, with an outcome for each target and the worst ex
   const { environment, asked, out, err } = await stage(t, FAILING);
   assert.equal(await run(environment(['up', 'profile:all', 'db', '--ref', 'main', '--parallel', '2', '--json'])), 5);
   const targets = FLEET.targets.map((target) => ({ target, ref: 'main' }));
-  assert.deepEqual(asked.find(({ body }) => body !== null)?.body, {
+  assert.deepEqual(asked.find(({ what }) => what === 'POST /v1/batches')?.body, {
     operationId: 'op-1',
     kind: 'up',
     title: 'up profile:all db',
@@ -105,7 +105,7 @@ test('--detach --json names the transaction of each target that waits for nobody
     lines.map((line) => `${line.transaction} ${line.batch}`),
     [`tx-1 ${ID}`, `null ${ID}`],
   );
-  assert.match(JSON.stringify(asked.find(({ body }) => body !== null)?.body), /"parallel":64/);
+  assert.match(JSON.stringify(asked.find(({ what }) => what === 'POST /v1/batches')?.body), /"parallel":64/);
 });
 
 test('a key for one target is told which providers it lacks', async (t) => {
@@ -135,7 +135,7 @@ test('a daemon without batches gets one command after the other, and no schedule
 test('a TZ that Node cannot read is not taken for UTC', async (t) => {
   const { environment, asked } = await stage(t, { 'GET /v1/fleet': FLEET });
   await run(environment(['up', 'db', '--at', '02:00'], { variable: (name) => ({ TZ: 'CET-1CEST' })[name] }));
-  assert.match(JSON.stringify(asked.find(({ body }) => body !== null)?.body), /"timeZone":"CET-1CEST"/);
+  assert.match(JSON.stringify(asked.find(({ what }) => what === 'POST /v1/batches')?.body), /"timeZone":"CET-1CEST"/);
 });
 
 test('a follower that has lost the events takes the outcome from the batch', async (t) => {

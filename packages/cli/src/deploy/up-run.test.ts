@@ -77,7 +77,7 @@ test('up in plain lines ends with one sentence that says what is admitted', asyn
         'write gap 4\\.6 ms, 3 requests held for at most 12 ms, 0 failed\\)\\.\\n$',
     ),
   );
-  assert.deepEqual(asked.find(({ body }) => body !== null)?.body, {
+  assert.deepEqual(asked.find(({ what }) => what === 'POST /v1/commands')?.body, {
     kind: 'up',
     operationId: 'op-1',
     target: 'ghostlight',

@@ -43,7 +43,7 @@ test('the batch that deploys a target’s providers keeps them', async (t) => {
   const { environment, asked } = await stage(t, answers);
   assert.equal(await run(environment(['up', 'ghostlight', ...BOTH])), 3);
   assert.deepEqual(
-    asked.filter(({ what }) => what.startsWith('POST')).map(({ body }) => (body as { expect?: unknown }).expect),
+    asked.filter(({ what }) => what in answers).map(({ body }) => (body as { expect?: unknown }).expect),
     Array.from({ length: 2 }, () => ({ generation: 0, stateVersion: 7 })),
   );
 });
