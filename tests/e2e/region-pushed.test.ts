@@ -1,6 +1,6 @@
 // Two daemons in network namespaces of their own, and a clone whose commits are pushed.
 import assert from 'node:assert/strict';
-import { appendFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { commitAll } from '../../scripts/lib/ghostlight-source.mjs';

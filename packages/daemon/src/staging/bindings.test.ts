@@ -42,7 +42,7 @@ names = ["shop.example.org"]
 tls = { acme = true }
 `);
 const REDIS = parsed(
-  serverBinding({ app: 'shop', kind: 'redis', version: null, stateRoot: '/srv/r', port: 16_379 }).text,
+  serverBinding({ app: 'shop', kind: 'redis', version: undefined, stateRoot: '/srv/r', port: 16_379 }).text,
 );
 
 /** The staging of an app, which comes last, and of its parts. */
