@@ -15,7 +15,7 @@ import { ask, json } from './lib/world.ts';
 
 const skip = IS_ROOT ? needsGroups : 'it needs root';
 // The other servers are downloaded, and these machines have no way out.
-const withServer = { skip: existsSync('/usr/sbin/mariadbd') ? skip : 'it needs MariaDB' };
+const withServer = { skip: skip || (!existsSync('/usr/sbin/mariadbd') && 'it needs MariaDB') };
 const POWERS = ['route', 'static', 'secrets', 'backups', 'restore', 'offsite', 'migrations', 'tools', 'exec'];
 
 /** Keeps each order as a file, and as a row if it has a database. While `broken` exists, it dies on raven. */

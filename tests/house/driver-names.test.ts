@@ -60,11 +60,13 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   },
   'asks whether an address or a file belongs to the daemon’s machine': {
     'client/fleet/toml.ts': 1,
+    'daemon/move/prepare.ts': 1,
+    'daemon/offsite/import-bindings.ts': 1,
     'daemon/records-tool/changes.ts': 2,
     'daemon/records-tool/recover.ts': 1,
     'release/binding/checks.ts': 1,
-    'release/combinations/places.ts': 1,
     'release/model/graph.ts': 2,
+    'release/plan/site-places.ts': 1,
   },
   'reads Docker’s own driver of a volume or a network': {
     'drivers/compose/read/grants/resources.ts': 1,
@@ -75,10 +77,10 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'words a message': {
     'cli/deploy/render-plan.ts': 1,
     'client/format.ts': 1,
+    'daemon/move/view.ts': 1,
     'release/compatibility/changes.ts': 6,
     'release/fleet/fleet.ts': 1,
     'release/plan/graph.ts': 1,
-    'release/tools/mismatches.ts': 1,
   },
 };
 

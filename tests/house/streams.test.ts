@@ -6,11 +6,13 @@ import { type Repository, readRepository, repositoryOf, type SourceFile } from '
 const LONG_LIVED = /^packages\/(?:agent|authority|daemon|drivers|host|kernel|machine|region|release|replication)\//;
 /** These pipe sockets or the output of a program, and close both ends themselves. */
 const MAY_PIPE = /\/(?:egress|database-relay|sites\/server)\/|\/(?:port-relay|tls-proxy|terminal|git\/process)\.ts$/;
+/** Its file is deleted before it is read, so it must stay open. The caller destroys the stream. */
+const MAY_HOLD = 'packages/host/src/backups/scrubbed.ts';
 
 /** What to do instead, and how to find the fault. */
 const RULES: Readonly<Record<string, (file: SourceFile) => boolean>> = {
-  'use fileChunks, or read the stream at once': ({ code }) =>
-    /(?<!\bof |yield\* |\bpipeline\(\s*)\bcreateReadStream\(/.test(code),
+  'use fileChunks, or read the stream at once': ({ path, code }) =>
+    path !== MAY_HOLD && /(?<!\bof |yield\* |\bpipeline\(\s*)\bcreateReadStream\(/.test(code),
   'use pipeline, which closes the source when the destination fails': ({ path, code }) =>
     !MAY_PIPE.test(path) && /\.pipe\((?!\s*z\b)/.test(code),
   'use tarOf or tarEntries': ({ path, imports }) =>

@@ -1,5 +1,5 @@
 export { copyStores, newArchiveFile, packArchive, unpackArchive } from './backups/archives.ts';
-export { backupDirectory, openBackups } from './backups/backups.ts';
+export { backupDirectory, manifestAt, openBackups } from './backups/backups.ts';
 export type * from './backups/port.ts';
 export { openScrubbed, type ScrubOrder } from './backups/scrubbed.ts';
 export { ClusterImages } from './cluster/images.ts';

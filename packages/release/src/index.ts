@@ -259,7 +259,7 @@ export type { PlannedCapability as Capability, PlannedStep as Step } from './mod
 export { differsOnlyInDomains, HOST_VARIABLES } from './plan/domains.ts';
 export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
-export { lacksSharedWriters, writersOfFiles } from './plan/shared-writers.ts';
+export { differsOnlyInOverlap, lacksSharedWriters, writersOfFiles } from './plan/shared-writers.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export { loadUntar } from './prebuilt/files.ts';
 export { clientCommand } from './project/database-clients.ts';

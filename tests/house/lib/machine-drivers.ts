@@ -21,6 +21,7 @@ const PURE: ReadonlySet<string> = new Set([
   'isFailureLog',
   'isObstacle',
   'outermost',
+  'pulledImages',
   'redactPaths',
   'routeCapabilities',
   'snapshotNote',

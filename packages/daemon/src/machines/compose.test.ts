@@ -142,7 +142,7 @@ test('the next daemon knows the last two signers of a target without asking its 
   assert.deepEqual([kept('app'), kept('other')], ['', 'x']);
 });
 
-test('a machine that is added by ssh joins at a pinned certificate, and only its own agent can join again', async (t) => {
+test('a machine added by ssh joins at a pinned certificate, and only its own agent can join again', async (t) => {
   const { context, parts, port, free, joinWith } = await bench(t);
   const [seed, stranger] = [freshSeed(), freshSeed()];
   const request = { ssh: 'ssh://root@web2', hostName: 'Web2.example.org', address: { host: '127.0.0.1', port } };

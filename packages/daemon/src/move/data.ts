@@ -3,7 +3,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { BackupKeeper } from '../backups/manager.ts';
 import { sendBackup } from '../backups/send.ts';
 import { backupOfServer, snapshotParts } from '../fleet/apps.ts';
-import type { StepSuccess } from './decide.ts';
+import type { MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
 import { memberOf } from './record.ts';
 
@@ -20,7 +20,7 @@ export async function backUp({
   move,
   step,
   signal,
-}: MoveWork): Promise<Outcome<StepSuccess>> {
+}: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const [{ target }, { takenAt, by }] = [step, move];
   if (takenAt === null) throw new TypeError('the intent of a backup has its time');
   const snapshots = snapshotParts(context.fleet.last.fleet, target).map((part) => `${part} has a backup of its own`);
@@ -40,7 +40,7 @@ export async function backUp({
   return ok({ file, notes: flaws.map((flaw) => `${target}: ${flaw}.`) });
 }
 
-export async function send(work: MoveWork): Promise<Outcome<StepSuccess>> {
+export async function send(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { context, drivers, step, signal, progress } = work;
   const { target, machine: to, source: from = '' } = step;
   const { location } = new BackupKeeper(context, drivers).settingsOf(target);
@@ -54,7 +54,7 @@ export async function send(work: MoveWork): Promise<Outcome<StepSuccess>> {
 }
 
 /** Frees the app's ports and names on the machine that it has left. Its data stays there. */
-export async function tidy({ context, drivers, move, step }: MoveWork): Promise<Outcome<StepSuccess>> {
+export async function tidy({ context, drivers, move, step }: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { route } = drivers.hosts.on(step.machine);
   for (const { target, backups } of move.members) {
     const name = (await drivers.moves.builtLast(target))?.plan.route?.name;

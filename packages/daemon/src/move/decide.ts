@@ -5,13 +5,13 @@ import type { MoveMember, MoveStep, ServiceMoveRecord } from './record.ts';
 
 type Members = readonly MoveMember[];
 
-export interface StepSuccess {
+export interface MoveStepSuccess {
   /** The backup that now lies on the step's machine. */
   readonly file?: string;
   readonly notes?: readonly string[];
 }
 
-export interface StepFailure {
+export interface MoveStepFailure {
   readonly refusal: RefusalAnswer;
   /** The step's program got the lease before it failed. */
   readonly mayHaveWritten: boolean;
@@ -20,7 +20,7 @@ export interface StepFailure {
   readonly isDestinationDestroyed: boolean;
 }
 
-export type StepResult = ({ readonly ok: true } & StepSuccess) | ({ readonly ok: false } & StepFailure);
+export type MoveStepResult = ({ readonly ok: true } & MoveStepSuccess) | ({ readonly ok: false } & MoveStepFailure);
 
 const each = (kind: MoveStep['kind'], members: Members, machine: string): MoveStep[] =>
   members.map(({ target }) => ({ kind, target, machine }));
@@ -66,7 +66,7 @@ export function stepsOf(
   return [...prepare, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start];
 }
 
-function stepsBack(move: ServiceMoveRecord, failure: StepFailure): MoveStep[] {
+function stepsBack(move: ServiceMoveRecord, failure: MoveStepFailure): MoveStep[] {
   const { service: target, members, from, to, steps, position } = move;
   const begun = steps.slice(0, position + 1);
   const having = (kind: MoveStep['kind'], among: readonly MoveStep[]): Members =>
@@ -92,7 +92,7 @@ export function withIntent(move: ServiceMoveRecord, operationId: string, now: st
 }
 
 /** The record to store after the current step. */
-export function withResult(move: ServiceMoveRecord, step: MoveStep, result: StepResult): ServiceMoveRecord {
+export function withResult(move: ServiceMoveRecord, step: MoveStep, result: MoveStepResult): ServiceMoveRecord {
   if (result.ok) {
     const { file, notes = [] } = result;
     const members = move.members.map((one) =>
@@ -111,7 +111,7 @@ export function withResult(move: ServiceMoveRecord, step: MoveStep, result: Step
   return move.state === 'returning' || move.isRecovery ? givenUp(move, result.refusal) : turnedBack(move, result);
 }
 
-function turnedBack(move: ServiceMoveRecord, result: StepFailure): ServiceMoveRecord {
+function turnedBack(move: ServiceMoveRecord, result: MoveStepFailure): ServiceMoveRecord {
   // An interrupted way back may have brought the newer data of only some members.
   const members = move.members.map((one) =>
     one.departure === null ? one : { ...one, backups: { ...one.backups, [move.from]: one.departure } },

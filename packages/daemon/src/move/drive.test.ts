@@ -1,7 +1,7 @@
 // Simulates moves on two machines, with a failure at each step and a crash before and after each write and effect.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type StepResult, stepsOf, withResult } from './decide.ts';
+import { type MoveStepResult, stepsOf, withResult } from './decide.ts';
 import { driveMove } from './drive.ts';
 import { type MoveMember, type MoveStep, memberOf, moveSchema, type ServiceMoveRecord } from './record.ts';
 import { moveView } from './view.ts';
@@ -57,7 +57,7 @@ class World {
   readonly #placed = new Map<string, string>();
   readonly #acknowledged = new Map<string, number>();
   readonly #disks = new Map<string, number>();
-  readonly #receipts = new Map<string, StepResult>();
+  readonly #receipts = new Map<string, MoveStepResult>();
   readonly #faults: Faults;
 
   constructor(members: readonly MoveMember[], faults: Faults) {
@@ -108,7 +108,7 @@ class World {
     }
   }
 
-  #perform(move: ServiceMoveRecord, step: MoveStep, id: string): StepResult {
+  #perform(move: ServiceMoveRecord, step: MoveStep, id: string): MoveStepResult {
     const { failing = [], isLate = false } = this.#faults;
     const fails = failing.includes(move.position);
     const file = fails && !isLate ? null : this.#apply(move, step);
@@ -116,7 +116,7 @@ class World {
     if (fails && step.kind === 'start') this.running.delete(step.target);
     const arrived = [...this.#placed].flatMap(([target, machine]) => (machine === 'new' ? target : []));
     const refusal = { code: 'backup-failed', reason: 'It broke.', remedy: 'Mend it.' };
-    const result: StepResult = fails
+    const result: MoveStepResult = fails
       ? { ok: false, refusal, mayHaveWritten: isLate, arrived, isDestinationDestroyed: false }
       : { ok: true, ...(file !== null && { file }) };
     if (COMMANDS.includes(step.kind)) this.#receipts.set(id, result);
@@ -203,7 +203,7 @@ test('if the new machine is destroyed on the way back, the first backups return,
   const start = recordOf(SHOP).steps.findLastIndex(({ kind }) => kind === 'start');
   const { stored } = await new World(SHOP, { failing: [start], isLate: true }).run();
   const position = stored.steps.findLastIndex(({ kind }) => kind === 'send');
-  const [step = assert.fail(), refusal = assert.fail()] = [stored.steps[position], stored.failures[0]];
+  const [step, refusal] = [stored.steps[position] ?? assert.fail(), stored.failures[0] ?? assert.fail()];
   const failure = { refusal, mayHaveWritten: false, arrived: ['db', 'redis', 'app'], isDestinationDestroyed: true };
   const next = withResult({ ...stored, state: 'returning', position }, step, { ok: false, ...failure });
   assert.match(next.notes.join(), /LOST/);

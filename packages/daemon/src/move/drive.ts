@@ -1,10 +1,10 @@
-import { type StepResult, withIntent, withResult } from './decide.ts';
+import { type MoveStepResult, withIntent, withResult } from './decide.ts';
 import { isUnderWay, type MoveStep, type ServiceMoveRecord } from './record.ts';
 
 export interface MovePorts {
   save(move: ServiceMoveRecord): Promise<ServiceMoveRecord>;
   /** It must be safe to repeat. It throws if the step's result is unknown. */
-  perform(move: ServiceMoveRecord, step: MoveStep, operationId: string): Promise<StepResult>;
+  perform(move: ServiceMoveRecord, step: MoveStep, operationId: string): Promise<MoveStepResult>;
   newOperationId(): string;
   now(): string;
 }

@@ -7,7 +7,7 @@ import { resultOf } from '../new-service/add.ts';
 import { readRecord } from '../records.ts';
 import { bind } from './bindings.ts';
 import { backUp, backupOn, send, tidy } from './data.ts';
-import type { StepResult, StepSuccess } from './decide.ts';
+import type { MoveStepResult, MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
 import { build, check } from './prepare.ts';
 import { memberOf } from './record.ts';
@@ -22,7 +22,7 @@ const BEFORE_THE_LEASE: ReadonlySet<string> = new Set(['rejected', 'aborted', 'c
 const EFFECTS = { build, check, 'back-up': backUp, send, bind, tidy };
 
 /** Runs one step. Whatever stops, restores or starts a service is an ordinary command of the engine. */
-export function performStep(work: MoveWork, operationId: string): Promise<StepResult> {
+export function performStep(work: MoveWork, operationId: string): Promise<MoveStepResult> {
   const { move, step } = work;
   const common = { ...move.by, target: step.target, operationId };
   const { ref, keepsDatabase } = memberOf(move, step.target);
@@ -42,7 +42,7 @@ export function performStep(work: MoveWork, operationId: string): Promise<StepRe
 }
 
 /** The engine waits for a silent machine without a limit, because the command may have taken effect there (I10). */
-async function runCommand(work: MoveWork, command: Command): Promise<StepResult> {
+async function runCommand(work: MoveWork, command: Command): Promise<MoveStepResult> {
   const { engine, drivers, step, progress } = work;
   let phase = '';
   using cleanup = new DisposableStack();
@@ -68,8 +68,8 @@ async function runCommand(work: MoveWork, command: Command): Promise<StepResult>
 
 async function runEffect(
   work: MoveWork,
-  effect: (work: MoveWork) => Promise<Outcome<StepSuccess>>,
-): Promise<StepResult> {
+  effect: (work: MoveWork) => Promise<Outcome<MoveStepSuccess>>,
+): Promise<MoveStepResult> {
   const { context, move, step, signal, progress } = work;
   const { clock, timers } = context.machine;
   // The way back has nothing to turn to.
@@ -93,7 +93,7 @@ async function runEffect(
 const isDestroyed = ({ context }: MoveWork, machine: string): boolean =>
   context.machines.entry(machine)?.removed?.destroyed === true;
 
-async function failure(work: MoveWork, why: Refusal, mayHaveWritten: boolean): Promise<StepResult> {
+async function failure(work: MoveWork, why: Refusal, mayHaveWritten: boolean): Promise<MoveStepResult> {
   const { context, move } = work;
   const records = await Promise.all(move.members.map(({ target }) => readRecord(context.store, 'target', target)));
   const arrived = records.flatMap((one) => (one?.machine === move.to ? one.target : []));

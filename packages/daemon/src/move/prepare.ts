@@ -1,5 +1,6 @@
 // The steps of a move that run while the app still serves (I7).
-import { type BackupFile, backupAt, pulledImages } from '@idunn/drivers';
+import { type BackupManifest, pulledImages } from '@idunn/drivers';
+import { manifestAt } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
@@ -7,13 +8,13 @@ import { MACHINE } from '../machine.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';
 import { makeStateDirectories, makeUsers } from '../new-service/add.ts';
 import { fleetAfter } from './bindings.ts';
-import type { StepSuccess } from './decide.ts';
+import type { MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
 import { whyFrozen } from './obstacles.ts';
 import { memberOf } from './record.ts';
 
 /** Installs a member's languages and builds it. Its deployment later makes the same plan, and finds that release. */
-export async function build(work: MoveWork): Promise<Outcome<StepSuccess>> {
+export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { context, drivers, engine, move, step, signal } = work;
   const { target, machine } = step;
   const fleet = await fleetAfter((await context.fleet.read()).fleet, move.members, machine);
@@ -61,12 +62,12 @@ async function imagesOfProject({
   signal,
 }: MoveWork): Promise<Outcome<BuildChoices>> {
   const { target } = step;
-  const choicesOf = ({ manifest }: BackupFile): Outcome<BuildChoices> => {
+  const choicesOf = (manifest: BackupManifest): Outcome<BuildChoices> => {
     const { images } = pulledImages(manifest);
     return ok(images ? { restored: { version: manifest.revision, images } } : {});
   };
   const given = memberOf(move, target).backups[MACHINE];
-  if (given !== undefined) return choicesOf(await backupAt(given));
+  if (given !== undefined) return choicesOf(await manifestAt(given));
   const keeper = new BackupKeeper(context, drivers, engine);
   const live = await keeper.servedPlan(target);
   if (!live?.state) return ok({});
@@ -76,7 +77,7 @@ async function imagesOfProject({
     ({ manifest }) => manifest.revision === codeVersionOfPlan(live) && pulledImages(manifest).images !== undefined,
   );
   const backup = known ? ok(known) : await keeper.take({ target, kind: 'manual', by: move.by }, signal);
-  return backup.ok ? choicesOf(backup.value) : backup;
+  return backup.ok ? choicesOf(backup.value.manifest) : backup;
 }
 
 /** The new machine could order its own only once DNS names it. */
@@ -100,7 +101,7 @@ const tooOld = (machine: string): Outcome<never> =>
   refused(refusal('agent-too-old', `The agent of ${machine} is too old for a move.`));
 
 /** The last look before the app stops. A build may have taken long. */
-export async function check(work: MoveWork): Promise<Outcome<StepSuccess>> {
+export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { context, drivers, move } = work;
   const keeper = new BackupKeeper(context, drivers);
   for (const machine of move.isRecovery ? [move.to] : [move.from, move.to]) {

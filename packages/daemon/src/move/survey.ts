@@ -1,7 +1,7 @@
 // Turns a request into the first record of a move. It changes nothing.
 import { flipsOf, lastServed, type Requester } from '@idunn/authority';
 import type { ServiceMoveRequest } from '@idunn/client';
-import { backupAt } from '@idunn/drivers';
+import { manifestAt } from '@idunn/host';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
@@ -99,7 +99,7 @@ async function surveyMember(
   };
   if (backup === undefined || member.isServer || plan !== null) return ok({ member, plan });
   try {
-    const commit = commitOfVersion((await backupAt(backup)).manifest.revision);
+    const commit = commitOfVersion((await manifestAt(backup)).revision);
     return ok({ member: { ...member, ref: commit }, plan });
   } catch (error) {
     return refused(refusal('backup-unreadable', `${backup} cannot be read: ${messageOf(error)}.`));

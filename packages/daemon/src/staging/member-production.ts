@@ -11,7 +11,7 @@ import { uploadRoute } from '../api/upload.ts';
 import { operator, type PeerRequest, type Peers, readFrom } from '../region/peers.ts';
 import { carryCommit, keepBuild } from './carry.ts';
 import { ownProduction } from './production.ts';
-import type { CopyOrder, ProductionPort, StagedBuild, StagingCall, StagingCommand } from './work.ts';
+import type { CopyDownOrder, ProductionPort, StagedBuild, StagingCall, StagingCommand } from './work.ts';
 
 export const PRODUCTION_PATH = '/member/v1/production';
 
@@ -21,7 +21,7 @@ type ProductionCall =
   | { readonly kind: 'read'; readonly target: string }
   | { readonly kind: 'build'; readonly staged: StagedBuild }
   | { readonly kind: 'deploy'; readonly orders: readonly StagingCommand[]; readonly reason: string }
-  | { readonly kind: 'scrub'; readonly target: string; readonly order: CopyOrder };
+  | { readonly kind: 'scrub'; readonly target: string; readonly order: CopyDownOrder };
 
 function requestFor(message: ProductionCall, archive?: Bytes): PeerRequest {
   async function* bytes(): AsyncGenerator<Uint8Array> {

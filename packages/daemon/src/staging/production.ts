@@ -11,7 +11,7 @@ import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 import { carryBuild, carryCommit, tooOld } from './carry.ts';
 import type { PromotionSide } from './differences.ts';
-import { type CopyOrder, cannot, type ProductionPort, queue, type StagingCall } from './work.ts';
+import { type CopyDownOrder, cannot, type ProductionPort, queue, type StagingCall } from './work.ts';
 
 const notServing = (target: string): Outcome<never> =>
   cannot(`${target} has never served, or is moving.`, `Look at idunn status ${target}, and run idunn up ${target}.`);
@@ -54,7 +54,7 @@ export const ownProduction = (call: StagingCall): ProductionPort => ({
   scrubbed: (target, order) => scrubbedBackup(call, target, order),
 });
 
-async function scrubbedBackup(call: StagingCall, target: string, copy: CopyOrder): Promise<Outcome<Readable>> {
+async function scrubbedBackup(call: StagingCall, target: string, copy: CopyDownOrder): Promise<Outcome<Readable>> {
   const { context, drivers, parts, by, signal, progress } = call;
   const record = await readRecord(context.store, 'target', target);
   const served = record && record.down?.left !== true && lastServed(record);

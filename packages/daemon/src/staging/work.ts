@@ -31,7 +31,7 @@ export interface StagedBuild {
   readonly release: SealedRelease;
 }
 
-export type CopyOrder = Omit<ScrubOrder, 'file' | 'plan' | 'release'>;
+export type CopyDownOrder = Omit<ScrubOrder, 'file' | 'plan' | 'release'>;
 
 /** What a staging needs of production and its parts. In a region, another daemon may run them. */
 export interface ProductionPort {
@@ -41,7 +41,7 @@ export interface ProductionPort {
   /** The app's command is the first. */
   deploy(orders: readonly StagingCommand[], reason: string): Promise<Outcome<StagingChange['commands']>>;
   /** A new backup, scrubbed on the machine that has the data. */
-  scrubbed(target: string, order: CopyOrder): Promise<Outcome<Readable>>;
+  scrubbed(target: string, order: CopyDownOrder): Promise<Outcome<Readable>>;
 }
 
 export type StagingChange = Pick<Extract<StagingEvent, { schema: 'idunn.staging/v1' }>, 'commands' | 'notes'>;

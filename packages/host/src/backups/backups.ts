@@ -5,6 +5,7 @@ import { type RestorePort } from '@idunn/authority';
 import {
   assembleBackup,
   type BackupDriver,
+  type BackupManifest,
   backupAt,
   checkReadable,
   createBackupDriver,
@@ -124,3 +125,6 @@ export async function prepareBackupDirectory(directories: Directories, location:
 /** The same, in the form that the drivers take. */
 export const directoryFinder = (directories: Directories) => (target: string, backupRoot?: string) =>
   prepareBackupDirectory(directories, { target, ...(backupRoot !== undefined && { backupRoot }) });
+
+/** The manifest of a backup file on this machine. Rejects if the file is no backup. */
+export const manifestAt = async (file: string): Promise<BackupManifest> => (await backupAt(file)).manifest;

@@ -75,7 +75,7 @@ async function joinAtFirst({ name, urls, code, isKnown }: MachineConnection): Pr
   }
   const [port] = urls.map((url) => portOf(new URL(url)));
   const remedy =
-    `Open TCP port ${port} of the daemon’s server in your provider’s firewall, and in its own: ufw allow ${port}/tcp. ` +
+    `Open TCP port ${port} of the daemon’s server in the provider’s firewall, and in its own: ufw allow ${port}/tcp. ` +
     'Then run this again. For another address or port, run idunn machine add USER@SERVER --address HOST:PORT.';
   return decline('hub-unreachable', `${name} cannot reach the daemon at ${failures.join(', ')}.`, { remedy });
 }

@@ -1,3 +1,4 @@
+import { canonicalJson } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
@@ -56,3 +57,18 @@ export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; r
     !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;
   return { sharedWriters: traitsOf(state).sharesFiles, canShare };
 }
+
+/** Whether two plans are equal but for what `overlap` or `shared_writers` changes. */
+export const differsOnlyInOverlap = (plan: Plan, other: Plan): boolean =>
+  withoutOverlap(plan) === withoutOverlap(other);
+
+/** Shared files need one user, so the users may change too. */
+const withoutOverlap = (plan: Plan): string =>
+  canonicalJson({
+    ...plan,
+    source: { ...plan.source, selection: null },
+    launch: { ...plan.launch, identity: null },
+    state: [plan.state?.root ?? null, plan.state?.stateId ?? null],
+    bindingDigest: null,
+    filesFrom: null,
+  });

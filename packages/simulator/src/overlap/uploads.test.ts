@@ -29,7 +29,7 @@ async function threeReplicas(shape: Partial<TargetShape>, scenario: Partial<Scen
     fleet,
     world,
     from: simulation.points,
-    kill: (replica: number): void => void world.end(first[replica - 1] ?? assert.fail(), false),
+    kill: (replica: number): void => world.end(first[replica - 1] ?? assert.fail(), false),
     async run(command: ScalingCommand): Promise<string> {
       const { outcome, refusal } = await fleet.resultOf(await fleet.give(command));
       return outcome === 'aborted' ? `${refusal?.code}` : outcome;

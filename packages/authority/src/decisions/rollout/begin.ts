@@ -1,5 +1,12 @@
-import { canonicalJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type NamedPolicy, type Plan, type RolloutPolicy, shareOf, traitsOf } from '@idunn/release';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import {
+  differsOnlyInOverlap,
+  type NamedPolicy,
+  type Plan,
+  type RolloutPolicy,
+  shareOf,
+  traitsOf,
+} from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -48,19 +55,8 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
  */
 function onlyAllowsOverlap({ e, plan }: RolloutContext, incumbent: Deployable): boolean {
   const old = planOf(e, incumbent.plan);
-  return runsBeforeGrant(plan) && !runsBeforeGrant(old) && withoutOverlap(plan) === withoutOverlap(old);
+  return runsBeforeGrant(plan) && !runsBeforeGrant(old) && differsOnlyInOverlap(plan, old);
 }
-
-/** A plan without what that setting changes. Shared files need one user, so the users may change too. */
-const withoutOverlap = (plan: Plan): string =>
-  canonicalJson({
-    ...plan,
-    source: { ...plan.source, selection: null },
-    launch: { ...plan.launch, identity: null },
-    state: [plan.state?.root ?? null, plan.state?.stateId ?? null],
-    bindingDigest: null,
-    filesFrom: null,
-  });
 
 /** Planning already checked this, but the policy may have gained stages since. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {

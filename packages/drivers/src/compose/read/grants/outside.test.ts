@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ComposeModel } from '../../model.ts';
 import { outsideServerNeeds } from './outside.ts';
 
 test('only a server outside the project needs a grant', () => {
@@ -11,7 +10,7 @@ test('only a server outside the project needs a grant', () => {
     PGHOST: '127.0.0.1',
     SITE: 'https://example.org',
   };
-  const needs = outsideServerNeeds({ services: { web: { environment } } } as unknown as ComposeModel);
+  const needs = outsideServerNeeds({ services: { web: { environment } } });
   assert.deepEqual(
     needs.map(({ grant }) => grant),
     ['outside:db.example.org', 'outside:10.0.0.2'],
