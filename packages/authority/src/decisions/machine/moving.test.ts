@@ -33,3 +33,9 @@ test('a target that moves keeps no release of the old machine', () => {
   });
   assert.deepEqual(moved(evidence({ target: free }), NEW.plan), {});
 });
+
+test('the way into or out of a cluster begins with down', () => {
+  const cluster = { name: 'edge', standing: 'attached', isCluster: true } as never;
+  for (const end of [{ isBoundToCluster: true as const }, { machine: cluster }])
+    assert.match(whyNotMoved(evidence({ boundTo: 'raven', ...end }))?.remedy ?? '', /^Run idunn down app first/);
+});

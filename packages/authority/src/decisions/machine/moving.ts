@@ -20,12 +20,14 @@ export const followsBinding = ({ request }: TransactionRecord): boolean =>
   request.kind === 'up' || request.kind === 'restore';
 
 /** A binding that names another machine is refused while the target may have a process on the old one (I1). */
-export function whyNotMoved({ boundTo, target, machine: there }: DeployEvidence): Refusal | null {
+export function whyNotMoved({ boundTo, isBoundToCluster, target, machine: there }: DeployEvidence): Refusal | null {
   if (boundTo === undefined || mayMove(target)) return null;
   const { target: name, machine } = target;
   const isUnheard = there !== undefined && there.standing !== 'attached' && !there.isCluster;
   const lost = isUnheard ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
-  const remedy = `Run idunn move ${name} ${boundTo}, or put ${machine} back in the binding.${lost}`;
+  // `idunn move` refuses clusters.
+  const command = isBoundToCluster || there?.isCluster ? `down ${name} first` : `move ${name} ${boundTo}`;
+  const remedy = `Run idunn ${command}, or put ${machine} back in the binding.${lost}`;
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });
 }
 

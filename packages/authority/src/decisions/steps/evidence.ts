@@ -152,6 +152,7 @@ export interface DeployEvidence extends CommonEvidence {
   readonly waitedMs?: number;
   /** Set during planning to the binding's machine, if that or the plan's machine differs from the record's. */
   readonly boundTo?: string | undefined;
+  readonly isBoundToCluster?: true;
 }
 
 export const NOT_READ = unknown('not read');

@@ -4,7 +4,7 @@ import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { followsBinding } from '../../decisions/machine/moving.ts';
 import { mayPauseReplicas } from '../../decisions/replicas/pausing.ts';
 import type { DeployEvidence, Marks } from '../../decisions/steps/evidence.ts';
-import { capabilitiesFor } from '../../ports/capabilities.ts';
+import { capabilitiesFor, isCluster } from '../../ports/capabilities.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { RunReadings, TransactionRun } from '../actor/transaction-run.ts';
 import { type EngineCore, readOn } from '../core.ts';
@@ -61,6 +61,7 @@ export async function gather(
   run.hear(slots);
   const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
   const isPlanning = phase === 'planned' && followsBinding(run.tx);
+  const boundTo = isPlanning ? core.machines?.boundTo(target, plan?.machine) : undefined;
   return {
     ...readings,
     ...stop,
@@ -75,7 +76,8 @@ export async function gather(
     ...(trust === null ? null : { trust }),
     ...(beside !== undefined && isForcedStop(beside.tx) ? { isTakingOff: true } : null),
     ...(machine === undefined ? null : { machine }),
-    ...(isPlanning ? { boundTo: core.machines?.boundTo(target, plan?.machine) } : null),
+    ...(isPlanning ? { boundTo } : null),
+    ...(boundTo !== undefined && isCluster(core.ports.on(boundTo)) ? { isBoundToCluster: true } : null),
     ...(run.effects.installsTools ? { installsTools: true } : null),
     ...(run.effects.waitedMs > 0 ? { waitedMs: run.effects.waitedMs } : null),
     now: moment(core.ports.clock),
