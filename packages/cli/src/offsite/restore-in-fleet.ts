@@ -61,9 +61,14 @@ export async function restoreInFleet(
   if (removed?.ok === false) return removed;
   const code = await moveInFleet(context, { service, machine: to, backups: files }, options);
   if (code !== EXIT.done) return answered(code);
+  const after = await client.status();
+  if (!after.ok) return after;
   const results = targets.map((target) => {
     const backup = backups.find(({ subject }) => subject === target);
-    return { target, outcome: 'serving', dataAsOf: backup?.uploadedAt ?? backup?.takenAt ?? null, note: null } as const;
+    const dataAsOf = backup?.uploadedAt ?? backup?.takenAt ?? null;
+    const isDown = after.value.targets.some((one) => one.target === target && one.down !== undefined);
+    const note = isDown ? `It had been taken down. To start it: idunn up ${target}` : null;
+    return { target, outcome: isDown ? 'not-started' : 'serving', dataAsOf, note } as const;
   });
   return answered(printRestore(context, source, results));
 }

@@ -10,22 +10,37 @@ import {
   withSetting,
   withTopLevel,
 } from '@idunn/release';
+import { backupSettings, scheduledSettings } from '../backups/settings.ts';
 import type { MoveWork } from './deps.ts';
 import type { MoveMember } from './record.ts';
 
 type Edit = Readonly<{ before: BindingDocument; after: BindingDocument }>;
 
+/** `[offsite]` lends its schedule only on the daemon's machine. A server has its own on any machine. */
+export function scheduleToKeep(fleet: Fleet, target: string): Pick<MoveMember, 'schedule'> {
+  const binding = fleet.bindings.get(target)?.binding;
+  const { schedule, keep, isImplied } = scheduledSettings(backupSettings(target, binding), fleet, target);
+  if (!isImplied || schedule === null || binding?.source.server !== undefined) return {};
+  return { schedule: { cron: schedule.cron, timeZone: schedule.timeZone, keep } };
+}
+
+function withSchedule(text: string, schedule: MoveMember['schedule']): string {
+  if (schedule === undefined) return text;
+  const settings = { backup_schedule: schedule.cron, backup_time_zone: schedule.timeZone, backup_keep: schedule.keep };
+  return Object.entries(settings).reduce((all, [key, is]) => withSetting(all, 'state', key, JSON.stringify(is)), text);
+}
+
 /** Reads the files themselves, because the fleet may reject some of an app's bindings while only others are changed. */
 async function editsFor(members: readonly MoveMember[], machine: string): Promise<Outcome<Edit[]>> {
   const edits: Edit[] = [];
-  for (const { bindingFile } of members) {
+  for (const { bindingFile, schedule } of members) {
     const text = (await readFile(bindingFile, 'utf8')).replaceAll('\r\n', '\n');
     const before = parseBinding(text, bindingFile);
     if (!before.ok) return before;
     if (before.value.binding.node === machine) continue;
     // An arrival looks like a first deployment, which would take over the old project's data again.
     const placed = withSetting(withTopLevel(text, 'node', JSON.stringify(machine)), 'compose', 'take_over', null);
-    const after = parseBinding(placed, bindingFile);
+    const after = parseBinding(withSchedule(placed, schedule), bindingFile);
     if (!after.ok) return after;
     edits.push({ before: before.value, after: after.value });
   }

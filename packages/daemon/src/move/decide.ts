@@ -1,4 +1,5 @@
 // Decides the steps of a move, and of the way back. Everything here is pure.
+import type { TargetRecord } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
 import { MACHINE } from '../machine.ts';
 import type { MoveMember, MoveStep, ServiceMoveRecord } from './record.ts';
@@ -48,6 +49,24 @@ const arrive = (members: Members, restored: Members, machine: string): MoveStep[
     ...each('start', group(members), machine),
   ]);
 
+/**
+ * The parts that a recovery leaves down, because an operator took them down. If the app was down too, the recovery is
+ * to start all of it. A server always starts, because its clients' restores need it.
+ */
+export function partsLeftDown(
+  { service, members }: Pick<ServiceMoveRecord, 'service' | 'members'>,
+  records: readonly Pick<TargetRecord, 'target' | 'down'>[],
+  earlier: ServiceMoveRecord | undefined,
+): string[] {
+  // An attempt that failed has itself stopped every member in the operator's name.
+  const isRetry = earlier?.isRecovery === true && earlier.state === 'stuck';
+  const stopped = isRetry
+    ? earlier.members.flatMap(({ target, staysDown }) => (staysDown ? target : []))
+    : records.flatMap(({ target, down }) => (down === undefined || down.actor === 'idunn' ? [] : target));
+  if (stopped.includes(service)) return [];
+  return clients(members).flatMap(({ target }) => (stopped.includes(target) ? target : []));
+}
+
 export function stepsOf(
   move: Pick<ServiceMoveRecord, 'service' | 'members' | 'from' | 'to' | 'isRecovery'>,
 ): MoveStep[] {
@@ -61,7 +80,7 @@ export function stepsOf(
   const restored = members.filter(({ backups }) => MACHINE in backups);
   // A database server has no backup of its own. Its clients' backups fill it.
   const empty = servers(members).filter((one) => !restored.includes(one));
-  const others = members.filter((one) => !empty.includes(one));
+  const others = members.filter((one) => !empty.includes(one) && !one.staysDown);
   const start = [...each('start-empty', empty, to), ...arrive(others, restored, to)];
   return [...prepare, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start];
 }

@@ -1,7 +1,7 @@
 // Simulates moves on two machines, with a failure at each step and a crash before and after each write and effect.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type MoveStepResult, stepsOf, withResult } from './decide.ts';
+import { type MoveStepResult, partsLeftDown, stepsOf, withResult } from './decide.ts';
 import { driveMove } from './drive.ts';
 import { type MoveMember, type MoveStep, memberOf, moveSchema, type ServiceMoveRecord } from './record.ts';
 import { moveView } from './view.ts';
@@ -213,4 +213,19 @@ test('if the new machine is destroyed on the way back, the first backups return,
   );
   assert.equal(memberOf(next, 'db').backups['old'], memberOf(stored, 'db').departure);
   assert.notEqual(memberOf(stored, 'db').backups['old'], memberOf(stored, 'db').departure);
+});
+
+test('a recovery restores a part that an operator took down, and does not start it', () => {
+  const left = (actors: Record<string, string>, earlier?: ServiceMoveRecord): string[] => {
+    const records = Object.entries(actors).map(([target, actor]) => ({ target, down: { actor } }));
+    return partsLeftDown(recordOf(SHOP), records as never, earlier);
+  };
+  assert.deepEqual(left({ app: 'idunn', worker: 'ada', db: 'ada', other: 'ada' }), ['worker']);
+  assert.deepEqual(left({ worker: 'idunn' }), []);
+  assert.deepEqual(left({ app: 'ada', worker: 'ada' }), []);
+
+  const worker: MoveMember = { ...member('worker', 'data'), backups: { local: '/b' }, staysDown: true };
+  const first = recordOf([worker, member('app', 'plain')], true);
+  assert.match(first.steps.map(({ kind, target }) => `${kind} ${target}`).join(), /bind app,restore worker,start app$/);
+  assert.deepEqual(left({ app: 'ada', worker: 'ada' }, { ...first, state: 'stuck' }), ['worker']);
 });

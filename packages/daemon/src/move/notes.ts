@@ -1,7 +1,7 @@
 // What the operator must know before a move.
 import { type AnyPlan, isStaticPlan } from '@idunn/release';
 import { recordFor } from '../domains/dns.ts';
-import type { ServiceMoveRecord } from './record.ts';
+import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
 
 /** `addresses` are those of the new machine. */
@@ -35,3 +35,8 @@ export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[]
     ...(outside.length === 0 ? [] : [`These are in no backup, and do NOT move: ${outside.join(', ')}.`]),
   ];
 }
+
+export const scheduleNotes = (members: readonly MoveMember[]): string[] =>
+  members.flatMap(({ target, schedule }) =>
+    schedule ? `The binding of ${target} gets the schedule of [offsite], so that its backups go on.` : [],
+  );

@@ -20,6 +20,10 @@ const member = z.strictObject({
   backups: z.record(z.string(), z.string()),
   /** Its backup on the old machine, from when it stopped there. */
   departure: z.string().nullable(),
+  /** A recovery restores its data, and does not start it. */
+  staysDown: z.exactOptional(z.literal(true)),
+  /** The schedule of backups that the move writes into its binding. */
+  schedule: z.exactOptional(z.strictObject({ cron: z.string(), timeZone: z.string(), keep: z.int() })),
 });
 export type MoveMember = z.infer<typeof member>;
 

@@ -5,11 +5,12 @@ import { manifestAt } from '@idunn/host';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
-import { readRecord } from '../records.ts';
+import { listRecords, readRecord } from '../records.ts';
+import { scheduleToKeep } from './bindings.ts';
 import { findsItsDatabase } from './database.ts';
-import { stepsOf } from './decide.ts';
+import { partsLeftDown, stepsOf } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
-import { leftBehind, visitorNotes } from './notes.ts';
+import { leftBehind, scheduleNotes, visitorNotes } from './notes.ts';
 import { notMovable } from './obstacles.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
@@ -46,7 +47,16 @@ export async function surveyMove(
     if (!one.ok) return one;
     surveyed.push(one.value);
   }
-  const members = providersFirst(surveyed);
+  const ordered = providersFirst(surveyed);
+  const records = await listRecords(context.store, 'target', null);
+  const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
+  const members = ordered.map(
+    (one): MoveMember => ({
+      ...one,
+      ...scheduleToKeep(reading.value.fleet, one.target),
+      ...(down.includes(one.target) && { staysDown: true as const }),
+    }),
+  );
   const desired = await Promise.all(members.map(({ target }) => readRecord(context.store, 'desired', target)));
   const course = { service, from: engine.machineOf(service), to, members, isRecovery: backups !== undefined };
   const plans = surveyed.flatMap(({ plan }) => plan ?? []);
@@ -67,7 +77,7 @@ export async function surveyMove(
     operations: desired.flatMap((one) => one?.operation ?? []),
     takenAt: null,
     visitors: visitorNotes(course, plans, addresses),
-    notes: course.isRecovery ? [] : leftBehind(course.from, plans),
+    notes: course.isRecovery ? [] : [...leftBehind(course.from, plans), ...scheduleNotes(members)],
     failures: [],
   });
 }
