@@ -128,6 +128,8 @@ export interface FleetCheck {
   readonly inRoots?: readonly string[];
   /** The targets whose live image is sealed by its layers. Absent if the version could not load it. */
   readonly inLayers?: readonly string[];
+  /** What the fleet uses that 0.2.0 would get wrong, each with its way out. Absent in that version and before. */
+  readonly newerUses?: readonly { readonly what: string; readonly remedy: string }[];
 }
 
 /** A fleet that was restored from a bucket, and what is left to do. */

@@ -24,8 +24,14 @@ export interface LastSeen {
   update(change: SeenInBucket): Promise<void>;
 }
 
+interface Deps {
+  readonly directories: Pick<DaemonContext['directories'], 'state'>;
+  readonly fleet: Pick<DaemonContext['fleet'], 'last'>;
+  readonly log?: DaemonContext['log'];
+}
+
 /** Keeps what the bucket last showed, so that the next daemon knows it while the bucket is unreachable. */
-export async function openLastSeen({ directories, fleet, log }: DaemonContext): Promise<LastSeen> {
+export async function openLastSeen({ directories, fleet, log }: Deps): Promise<LastSeen> {
   // A fleet's backup leaves out names that begin with a dot.
   const file = join(directories.state, '.offsite-seen.json');
   let kept: SeenInBucket & { readonly bucket?: string | undefined } = await readFile(file, 'utf8')
@@ -41,7 +47,7 @@ export async function openLastSeen({ directories, fleet, log }: DaemonContext): 
     if (text === written) return;
     const result = await replaceFile(file, text);
     if (result.kind === 'durable') written = text;
-    else log.warn({ part: 'offsite' }, `${file} was not written: ${result.because}`);
+    else log?.warn({ part: 'offsite' }, `${file} was not written: ${result.because}`);
   }
 
   return {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { flipsOf, lastServed } from '@idunn/authority';
+import { flipsOf, lastServed, recordsOf } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
 import { copyStores } from '@idunn/host';
 import {
@@ -19,9 +19,12 @@ import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';
+import { MOVE_KIND, moveSchema } from '../move/record.ts';
 import { checkSecrets } from '../notify/notifiers.ts';
+import { openLastSeen } from '../offsite/last-seen.ts';
 import { listRecords, readRecord } from '../records.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
+import { newerUses } from './newer-uses.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {
@@ -42,13 +45,23 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     elsewhere: [],
     inRoots: [],
     inLayers: [],
+    newerUses: [],
     regionFormat: REGION_FORMAT,
   } as const;
   if (storeFormat === null) return ok(check);
+  const { markers = [] } = (await openLastSeen({ directories: { state }, fleet: opened.value })).read();
   const read = await readRecords(context, state, async (store) => ({
     ...(await targetsElsewhere(store, fleet)),
     inRoots: (await livePlans(store)).flatMap(({ target, roots }) => (roots === undefined ? [] : target)),
     inLayers: (await livePlans(store)).flatMap((plan) => (layersArtifact(plan) === undefined ? [] : plan.target)),
+    newerUses: newerUses({
+      fleet,
+      markers,
+      records: await listRecords(store, 'target', null),
+      plans: await livePlans(store),
+      agents: (await MachineRecords.open(store, () => 0)).entries().map(({ name }) => name),
+      moves: (await recordsOf(store, MOVE_KIND, null)).map(({ value }) => moveSchema.parse(value)),
+    }),
   }));
   return read.ok ? ok({ ...check, ...read.value }) : read;
 }

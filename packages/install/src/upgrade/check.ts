@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -14,6 +13,7 @@ import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
 import { maintain } from '../system/records-tool.ts';
 import { nameOf, type VersionMove } from './choose.ts';
+import { whyRecordsStay, whyTooOld } from './newer-uses.ts';
 import { refusalIn, runCommand } from './run-command.ts';
 import { commandOf, type KeptVersion } from './versions.ts';
 
@@ -72,27 +72,6 @@ export async function checkFloor(
   return decline('no-way-back', `${nameOf(version)} is too old for this machine’s region.`, { remedy });
 }
 
-/** The services with files in `[roots]` that a version would not find. Most fleets have none, and read no records. */
-async function lostInRoots(
-  { located, directories }: InstallContext,
-  check: FleetCheck | null,
-): Promise<readonly string[]> {
-  if (check?.inRoots !== undefined || !existsSync(join(directories.releases, '.roots'))) return [];
-  const own = await maintain(located.directory, 'check', null);
-  return own.ok ? (own.value.inRoots ?? []) : [];
-}
-
-/** The services whose image a version could not load again (I9). A fleet without images reads no records. */
-async function lostInLayers(
-  { located, directories }: InstallContext,
-  check: FleetCheck | null,
-): Promise<readonly string[]> {
-  const hasImages = ['images', 'cluster-images'].some((name) => existsSync(join(directories.state, name)));
-  if (check?.inLayers !== undefined || !hasImages) return [];
-  const own = await maintain(located.directory, 'check', null);
-  return own.ok ? (own.value.inLayers ?? []) : [];
-}
-
 /** Runs every check that can refuse a version change, before anything is stopped. */
 export async function checkMove(
   context: InstallContext,
@@ -104,6 +83,13 @@ export async function checkMove(
   const check = asked.value;
   const allowed = await checkFloor(context, to, async () => check);
   if (!allowed.ok) return allowed;
+  // A version that reports `newerUses` knows all the rest of this check too.
+  const read = check?.newerUses === undefined ? await maintain(context.located.directory, 'check', null) : null;
+  const own = read?.ok === true ? read.value : null;
+  const unknownTo = (use: 'elsewhere' | 'inRoots' | 'inLayers'): readonly string[] =>
+    check?.[use] === undefined ? (own?.[use] ?? []) : [];
+  const tooOld = whyTooOld(nameOf(to), own?.newerUses);
+  if (tooOld !== null) return tooOld;
   // A binding that is already faulty does not block an upgrade.
   const now = await context.client.fleet();
   const files = (check?.faulty ?? [])
@@ -117,19 +103,18 @@ export async function checkMove(
       remedy,
     });
   }
-  const own = check?.elsewhere === undefined ? await maintain(context.located.directory, 'check', null) : null;
-  const elsewhere = own?.ok === true ? (own.value.elsewhere ?? []) : [];
+  const elsewhere = unknownTo('elsewhere');
   if (elsewhere.length > 0) {
     const remedy = 'Stay on this version. Or end each with idunn remove, which keeps its state.';
     const reason = `${nameOf(to)} knows no other machines, and would look here for: ${elsewhere.join(', ')}.`;
     return decline('no-way-back', reason, { remedy });
   }
-  const inRoots = await lostInRoots(context, check);
+  const inRoots = unknownTo('inRoots');
   if (inRoots.length > 0) {
     const remedy = 'Stay on this version. Or take [roots] out of each binding, and deploy it with idunn up.';
     return decline('no-way-back', `${nameOf(to)} would not find the files of: ${inRoots.join(', ')}.`, { remedy });
   }
-  const inLayers = await lostInLayers(context, check);
+  const inLayers = unknownTo('inLayers');
   if (inLayers.length > 0) {
     const remedy =
       'Stay on this version. Or replace the line defaults of each recipe with the settings that it stands for ' +
@@ -137,10 +122,20 @@ export async function checkMove(
     return decline('no-way-back', `${nameOf(to)} could not load the images of: ${inLayers.join(', ')}.`, { remedy });
   }
   if (check?.unreadable === null) return answered({ check, lost: null });
-  if (!back)
-    return check === null ? answered({ check, lost: null }) : unfit(to, `cannot read the records: ${check.unreadable}`);
+  if (back) return checkEarlierRecords(context, to, check);
+  return check === null ? answered({ check, lost: null }) : unfit(to, `cannot read the records: ${check.unreadable}`);
+}
+
+/** A version that cannot read the records gets their copy from before the upgrade. */
+async function checkEarlierRecords(
+  context: InstallContext,
+  to: KeptVersion,
+  check: FleetCheck | null,
+): Promise<Answer<MoveCheck>> {
   const lost = await maintain(context.located.directory, 'recordedSince', { build: to.build });
   if (!lost.ok) return lost;
+  const moved = whyRecordsStay(nameOf(to), lost.value ?? []);
+  if (moved !== null) return moved;
   const started = check === null ? (lost.value ?? []).filter((line) => / (?:continuity|target)\./.test(line)) : [];
   if (started.length > 0) {
     const targets = [...new Set(started.map((line) => line.split(' ')[0]))].join(', ');

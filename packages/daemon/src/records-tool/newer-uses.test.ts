@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type FleetInUse, newerUses } from './newer-uses.ts';
+
+type Uses = Partial<Record<'binding' | 'plan' | 'scale' | 'moves' | 'markers', object>>;
+
+function wayOut({ binding, plan, scale, moves = [], markers = [] }: Uses): string {
+  const fleet = { bindings: new Map([['shop', { binding: { source: {}, ...binding } }]]) };
+  const plans = [{ schema: 'idunn.plan/v1', target: 'shop', machine: 'local', state: null, ...plan }];
+  const used = { fleet, plans, records: [{ target: 'shop', scale }], agents: ['web2'], moves, markers };
+  return newerUses(used as unknown as FleetInUse)[0]?.remedy ?? '';
+}
+
+const tools = [{ name: 'node' }];
+const state = { stores: [], sharedWriters: {} };
+const scale = { count: 2, highest: 2 };
+
+test('what 0.2.0 can run does not bar the way back', () => {
+  const harmless: Uses[] = [
+    { plan: { tools }, scale },
+    { plan: { machine: 'web2' } },
+    { plan: { state }, scale: { count: 1, highest: 1 } },
+    { moves: [{ service: 'shop', state: 'moved' }], markers: [{ target: 'removed' }] },
+  ];
+  for (const uses of harmless) assert.equal(wayOut(uses), '');
+});
+
+test('each use that 0.2.0 would get wrong has its way out', () => {
+  assert.match(wayOut({ moves: [{ service: 'shop', state: 'returning' }] }), /^Wait/);
+  assert.match(wayOut({ markers: [{ target: 'shop' }] }), /idunn remove shop/);
+  assert.match(wayOut({ binding: { staging_of: 'live' } }), /idunn remove shop/);
+  assert.match(wayOut({ plan: { machine: 'web2', tools } }), /idunn move shop/);
+  const binding = { part_of: 'app', source: { server: 'mariadb' } };
+  assert.match(wayOut({ binding, plan: { machine: 'web2' } }), /idunn move app/);
+  assert.match(wayOut({ plan: { state }, scale }), /idunn scale shop 1/);
+});
