@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { appendFile, mkdir, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -156,11 +156,20 @@ test('idunn move takes apps between the daemon’s machine and an agent', { skip
     await raven.stop('SIGKILL');
     await fleet.daemon();
     assert.match(await fails('down', 'shop'), /shop is moving/);
+    assert.match(await succeeds('__check-fleet', '--json'), /shop is moving/);
     assert.match((await fleet.idunn('status', 'shop')).out, /moving from \S+ to raven/);
     await startAgent();
     assert.match(await succeeds('move', 'shop', 'raven'), /now runs on raven|on raven already/);
     await assertServesOn('raven');
     assert.equal(JSON.parse(await succeeds('move', 'shop', 'raven', '--json')).state, 'unchanged');
+  });
+
+  await t.test('the daemon fetches a backup from the agent for a laptop', async () => {
+    const to = `${join(fleet.work, 'cache/transfers/one')}/`;
+    await mkdir(to, { recursive: true });
+    const taken = await fleet.client.backup({ target: 'shop', to });
+    assert.ok(taken.ok && taken.value.file.startsWith(to), JSON.stringify(taken));
+    assert.equal((await stat(taken.value.file)).size, taken.value.bytes);
   });
 
   await t.test('a static site moves there and back', async () => {

@@ -309,6 +309,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${daemon}/records-tool/main.ts`, rule: 'environment', because: 'is the program that works beside a daemon' },
   { path: `${daemon}/records-tool/context.ts`, rule: 'write', because: 'makes private directories for its work' },
   { path: `${daemon}/backups/fleet-backup.ts`, rule: 'write', because: 'copies the fleet’s files for a backup' },
+  { path: `${daemon}/backups/from-agent.ts`, rule: 'write', because: 'fetches an agent’s backup for a download' },
   { path: `${daemon}/records-tool/place.ts`, rule: 'write', because: 'puts the backup of a fleet in place' },
   { path: `${daemon}/records-tool/recover.ts`, rule: 'write', because: 'keeps the plan of a restore from a bucket' },
   { path: `${daemon}/offsite/bucket.ts`, rule: 'write', because: 'writes a fetched backup' },

@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { answered } from '@idunn/client';
+import type { Context } from '../context.ts';
+import { forDaemon } from '../remote/files.ts';
 import { run } from '../run.ts';
 import { stage } from '../testing/stage.ts';
 
@@ -31,4 +34,15 @@ test('--list names the commit that each backup’s data belongs to', async (t) =
   assert.equal(await run(environment(['backup', 'ghostlight', '--list'])), 0);
   assert.match(out.join(''), / a{12} \(migrated by b{12}\) +\/backups\/scheduled\.tar\.gz$/m);
   assert.match(out.join(''), / a{12} +\/backups\/deployment\.tar\.gz +\(before commit b{12}\)$/m);
+});
+
+test('a laptop’s file for a service on an agent is refused before any upload, with the place for it', async () => {
+  const client = {
+    status: async () => answered({ targets: [{ target: 'shop', machine: { name: 'web2' } }] }),
+    backups: async () => answered({ directory: '/backups' }),
+  };
+  const context = { client, server: {} } as unknown as Context;
+  const own = await forDaemon(context, 'shop', import.meta.filename);
+  assert.match(own.ok ? '' : own.refusal.remedy, /web2:\/backups\/backup\.test\.ts/);
+  assert.deepEqual(await forDaemon(context, 'shop', '/backups/there'), answered({ path: '/backups/there' }));
 });

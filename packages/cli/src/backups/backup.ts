@@ -38,7 +38,7 @@ export async function backup(environment: Environment, named: string, options: B
   if (options.verify === undefined) return takeBackup(context, target, options);
   const file = resolve(environment.directory, options.verify);
   announce(context, `Checking ${file}…`);
-  const readable = await forDaemon(context, file);
+  const readable = await forDaemon(context, target, file);
   if (!readable.ok) return refuse(environment, context.json, readable.refusal);
   const verified = await client.verifyBackup(target, readable.value.path);
   await readable.value.discard?.();

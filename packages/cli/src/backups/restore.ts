@@ -81,7 +81,7 @@ function awaitStart(context: Context, restored: OutcomeEvent, options: RestoreOp
 async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
   const { from, at, latest, fromService = target } = options;
   if (from !== undefined) {
-    const file = await forDaemon(context, resolve(context.environment.directory, from));
+    const file = await forDaemon(context, target, resolve(context.environment.directory, from));
     const why = file.ok && !options.withCode ? await whyNotFromFile(context, target, file.value.path) : null;
     return why ?? file;
   }

@@ -15,7 +15,7 @@ import { table } from '../render/table.ts';
 export async function tryBackup(context: Context, target: string, given: string | true): Promise<number> {
   const { environment, client, json, style } = context;
   const file = given === true ? undefined : resolve(environment.directory, given);
-  const readable = file === undefined ? null : await forDaemon(context, file);
+  const readable = file === undefined ? null : await forDaemon(context, target, file);
   if (readable?.ok === false) return refuse(environment, json, readable.refusal);
   const tried = await client.tryBackup({ target, ...(readable && { file: readable.value.path }) });
   await readable?.value.discard?.();

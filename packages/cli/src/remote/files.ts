@@ -5,7 +5,7 @@ import { basename, posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { type Answer, answered } from '@idunn/client';
+import { type Answer, answered, declined } from '@idunn/client';
 import type { Context } from '../context.ts';
 import { bytes } from '../render/format.ts';
 import { printLines } from '../render/print.ts';
@@ -46,10 +46,28 @@ export interface DaemonFile {
   discard?(): Promise<unknown>;
 }
 
-/** With a server, uploads the file if this machine has it. Any other path is taken as the server's. */
-export async function forDaemon({ server, environment, json }: Context, file: string): Promise<Answer<DaemonFile>> {
+/** An upload ends on the daemon's machine, where an agent cannot read it. */
+async function whyNoUpload({ client }: Context, target: string, file: string): Promise<Answer<never> | null> {
+  const status = await client.status(target);
+  const machine = status.ok ? status.value.targets.find((one) => one.target === target)?.machine : undefined;
+  if (!machine || machine.cluster !== undefined) return null;
+  const listed = await client.backups(target);
+  const there = posix.join(listed.ok ? listed.value.directory : 'DIRECTORY', basename(file));
+  const reason = `${file} is on this computer, and ${target} reads its backups on ${machine.name}`;
+  return declined(
+    'files-unusable',
+    reason,
+    `Copy it to ${machine.name}:${there} with scp, and name that path instead.`,
+  );
+}
+
+/** With a server, uploads the file if this machine has it. Any other path is one on the service's machine. */
+export async function forDaemon(context: Context, target: string, file: string): Promise<Answer<DaemonFile>> {
+  const { server, environment, json } = context;
   const found = server === undefined ? null : await stat(file).catch(() => null);
   if (server === undefined || !found?.isFile()) return answered({ path: file });
+  const why = await whyNoUpload(context, target, file);
+  if (why !== null) return why;
   const place = await temporaryDirectory(server, found.size);
   if (!place.ok) return place;
   const upload = async (source: string, path: string): Promise<Answer<unknown>> => {

@@ -16,6 +16,7 @@ import { fileKeyPath, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
 import type { DaemonSleep } from '../sleep/compose.ts';
 import { awaitRestore } from './await-restore.ts';
+import { fetchFromAgent } from './from-agent.ts';
 import { BackupKeeper } from './manager.ts';
 import { BackupScheduler } from './scheduler.ts';
 import { scheduledSettings } from './settings.ts';
@@ -103,6 +104,12 @@ export function composeBackups(
     one.ok ? ok(answerOf(one.value, await keeper.snapshotsOf(one.value.manifest.target))) : one;
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {
+      const name = engine.machineOf(target);
+      const ofAgent = context.machines.entry(name) === null ? undefined : drivers.hosts.on(name).backups;
+      if (ofAgent !== undefined && to?.startsWith(`${context.directories.cache}/`)) {
+        const there = await answered(await take({ target, kind: 'manual', by }, signal));
+        return there.ok ? fetchFromAgent(ofAgent, there.value, { machine: name, directory: to }, signal) : there;
+      }
       // If the binding is invalid, its backup directory is unknown.
       const bound = to === undefined ? await fleet.readFor(target) : ok(null);
       if (!bound.ok) return bound;
@@ -111,7 +118,7 @@ export function composeBackups(
       uploader.look();
       const answer = await answered(taken);
       if (!answer.ok || to === undefined) return answer;
-      return withPartsBeside(serversOn(drivers.hosts, engine.machineOf(target)), answer.value);
+      return withPartsBeside(serversOn(drivers.hosts, name), answer.value);
     },
     check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
     try: (...asked) => trials.try(...asked),
