@@ -2,14 +2,9 @@ import assert from 'node:assert/strict';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { addProject, type Project, projectAt } from './lib/compose-project.ts';
-import { binding, program, RECIPE } from './lib/mail-app.ts';
+import { addProject, projectAt } from './lib/compose-project.ts';
+import { binding, program, RECIPE, visit } from './lib/mail-app.ts';
 import { makeFleetWithAgent } from './lib/routed-agent.ts';
-
-async function visit(service: Project, method = 'GET', path = ''): Promise<Record<string, unknown>> {
-  const answer = await fetch(`${await service.url()}/${path}`, { method, headers: { connection: 'close' } });
-  return JSON.parse(await answer.text());
-}
 
 test('an app gets a staging, promotes its build, and copies scrubbed data down', async (t) => {
   const machine = await makeFleetWithAgent(t);

@@ -15,7 +15,7 @@ import type { CallRequest } from '@idunn/schemas/calls';
 import { PAGE_RELAY } from './api.ts';
 import { type Answered, callsOver, pathOf, requestOf, streamLines } from './transport/calls.ts';
 import { type FollowRequest, follow } from './transport/follow.ts';
-import { askText, type MemberChoice, open } from './transport/request.ts';
+import { askText, type MemberChoice, open, readAnswer } from './transport/request.ts';
 import { type DaemonAddress, nameOfAddress } from './transport/tunnel.ts';
 import { upload } from './transport/upload.ts';
 
@@ -174,6 +174,15 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** The last event is the result or a refusal, if the daemon lives. */
     changeStaging: (target: string, body: CallRequest<'changeStaging'>, signal: AbortSignal) =>
       stream('changeStaging', { of: target, body, signal }),
+    /** Resolves once a new backup is scrubbed. The caller reads or destroys the stream. */
+    async scrubCopy(target: string, body: CallRequest<'scrubCopy'>): Promise<Answer<IncomingMessage>> {
+      const request = { ...requestOf(socket, 'scrubCopy', { of: target, body }), ...choice };
+      const opened = await open(request);
+      return !opened.ok || opened.value.statusCode === 200 ? opened : readAnswer<never>(request, opened.value);
+    },
+    /** Sends the result of another fleet's `scrubCopy`. Resolves once the restore is queued. */
+    takeCopy: (target: string, backup: AsyncIterable<Uint8Array>): Answered<'takeCopy'> =>
+      upload(socket, pathOf('takeCopy', target), backup, choice),
     variables: call('listVariables'),
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),

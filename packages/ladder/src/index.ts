@@ -70,7 +70,14 @@ export { type RolloutOutcome, type RolloutPlan, renderRollout, rollout } from '.
 export type { Floors } from './places/floor.ts';
 export { type OpenLadder, openLadder, type PlacesOptions } from './places/open.ts';
 export { parsePlaces } from './places/parse.ts';
-export { type DataPlace, type FleetPlace, PLACES_VERSION, type PlacesFile, type RunsPlace } from './places/schema.ts';
+export {
+  type DataPlace,
+  type FleetPlace,
+  PLACES_VERSION,
+  type PlacesFile,
+  type RunsPlace,
+  type ServicePlace,
+} from './places/schema.ts';
 export { type Floorless, floorCommand } from './registry/floorless.ts';
 export type { Demotion } from './registry/merge.ts';
 export type { ReferenceKind, TargetRef } from './registry/reference.ts';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { problem } from './common.ts';
+import { state } from './plan/state.ts';
 
 export const stagingRequest = z.strictObject({
   ...reasonShape,
@@ -39,3 +40,18 @@ export const stagingEvent = z.discriminatedUnion('schema', [
   problem,
 ]);
 export type StagingEvent = z.infer<typeof stagingEvent>;
+
+export const scrubbedCopyRequest = z.strictObject({
+  ...reasonShape,
+  /** The service of another fleet that gets the copy, with the state of its plan. */
+  owner: z.strictObject({ target: z.string().regex(/^[a-z0-9][a-z0-9._-]*$/), state }),
+  scrub: z.union([z.array(z.string()).min(1), z.literal(false)]).optional(),
+  neutralise: z.array(z.strictObject({ what: z.string(), statement: z.string().min(1) })).max(100),
+  uploads: z.boolean(),
+});
+
+export const copyTaken = z.object({
+  schema: z.literal('idunn.copy-taken/v1'),
+  commands: z.array(begun).readonly(),
+  notes: z.array(z.string()).readonly(),
+});

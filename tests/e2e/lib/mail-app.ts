@@ -1,4 +1,5 @@
 // A small app with a build step, SQLite and uploads.
+import type { Project } from './compose-project.ts';
 import { NODE } from './routed-agent.ts';
 
 /** Each build writes another id, so equal ids prove that production has not built. */
@@ -63,3 +64,8 @@ API_KEY = "live"
 [route]
 listen = { host = "127.0.0.1", port = ${port} }
 `;
+
+export async function visit(service: Project, method = 'GET', path = ''): Promise<Record<string, unknown>> {
+  const answer = await fetch(`${await service.url()}/${path}`, { method, headers: { connection: 'close' } });
+  return JSON.parse(await answer.text());
+}

@@ -16,6 +16,7 @@ import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { dryRun, printedPlan } from './code.ts';
 import { answer, type CommandOutput, type LadderContext, type LadderOptions, withLadder } from './context.ts';
+import { copyService } from './copy-service.ts';
 import { confirmDiscard, stillAgreed } from './discard.ts';
 import { meter, metered, sizeOf } from './meter.ts';
 import { inScratch } from './scratch.ts';
@@ -35,6 +36,7 @@ export const copy = (environment: Environment, from: string, to: string, options
     const [above, below] = [guard.look({ slot: from }), guard.look({ slot: to })];
     if (!above.ok) return above;
     if (!below.ok) return below;
+    if (open.service?.(below.value) !== undefined) return copyService(context, above.value, below.value, options);
     const { allowSkip = false } = options;
     if (options.dryRun === true) {
       const allowed = guard.previewMove('data', { slot: from }, { slot: to }, { allowSkip });

@@ -4,7 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 
 const OF_FILES: ReadonlySet<string> = new Set(['ladder', 'places', 'workload', 'release', 'scratch']);
 
-/** Whether `ladder promote` or `ladder copy` works by a ladder file. Otherwise it means a staging of `ladder add`. */
+/** Whether a command of the ladder works by a ladder file. Otherwise it means a staging of `ladder add`. */
 export const usesLadderFile = (environment: Environment, options: readonly string[]): boolean =>
   options.some((option) => OF_FILES.has(option)) ||
   (!options.includes('service') &&

@@ -16,7 +16,7 @@ const scratch = () => new Option('--scratch <directory>', 'directory for the tem
 const FILES = `
 The ladder file is --ladder, else IDUNN_LADDER, else ladder.yaml here; the places file is --places, else places.yaml
 beside it. A guarded slot asks for two keys: --allow-guarded, and IDUNN_ALLOW_GUARDED=1 in the environment.
-A staging of idunn ladder add needs no file: promote and copy work on it, and idunn status shows it.`;
+A staging of idunn ladder add needs no file: show, promote and copy work on it.`;
 
 /**
  * Options for every command that reads the two files. Commands that change something also get `--dry-run` and
@@ -46,6 +46,15 @@ async function moveInStaging(environment: Environment, command: Command, action:
   return promoteOrCopy(environment, { action, service, from, to }, command.optsWithGlobals());
 }
 
+async function look(environment: Environment, command: Command, name: 'check' | 'show' | 'graph'): Promise<number> {
+  if (!usesLadderFile(environment, givenOptions(command))) {
+    const { listStagings } = await import('./staging/list.ts');
+    const listed = await listStagings(environment, command.optsWithGlobals());
+    if (listed !== null) return listed;
+  }
+  return (await import('./read.ts'))[name](environment, command.optsWithGlobals());
+}
+
 /** `idunn ladder …` and `idunn bundle …`. A command's code is loaded when it runs. */
 export function ladderCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const ladder = idunn.command('ladder').description('manage environments: promote code up, copy data down');
@@ -72,24 +81,15 @@ function addCommand(ladder: Command, environment: Environment, finish: Finish): 
 function lookingCommands(ladder: Command, environment: Environment, finish: Finish): void {
   reading(ladder.command('check'))
     .description('check the ladder and places files, and report every error')
-    .action(async (_options, command: Command) => {
-      const { check } = await import('./read.ts');
-      finish(await check(environment, command.optsWithGlobals()));
-    });
+    .action(async (_options, command: Command) => finish(await look(environment, command, 'check')));
   reading(ladder.command('show'))
     .description('list the environments and their settings')
-    .action(async (_options, command: Command) => {
-      const { show } = await import('./read.ts');
-      finish(await show(environment, command.optsWithGlobals()));
-    });
+    .action(async (_options, command: Command) => finish(await look(environment, command, 'show')));
   reading(ladder.command('graph'))
     .description('print the ladder, lowest environment first; use --json for a viewer')
     .option('--observe', 'also show the apps running in each environment')
     .option('--trusted-only', 'refuse files that another user can change, and write nothing')
-    .action(async (_options, command: Command) => {
-      const { graph } = await import('./read.ts');
-      finish(await graph(environment, command.optsWithGlobals()));
-    });
+    .action(async (_options, command: Command) => finish(await look(environment, command, 'graph')));
   reading(ladder.command('compare'))
     .description('compare two environments: apps, charts, and the data that a copy would lose')
     .argument('<from>', 'the environment whose data would be copied', slotName)

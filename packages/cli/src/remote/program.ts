@@ -37,7 +37,8 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
   idunn.hook('preAction', async (_idunn, action) => {
     const [command, given] = [wordsOf(action).join(' '), givenOptions(action)];
     // A ladder file that is only implied is a file of this machine too.
-    if (/^ladder (?:promote|copy)$/.test(command) && usesLadderFile(environment, given)) given.push('ladder');
+    if (/^ladder (?:promote|copy|show|graph|check)$/.test(command) && usesLadderFile(environment, given))
+      given.push('ladder');
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
     const decline = (refusal: RefusalAnswer): never => endWith(refuse(environment, options.json ?? false, refusal));
     if (environment.caller !== undefined) {

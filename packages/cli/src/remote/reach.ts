@@ -12,7 +12,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook'],
     ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
-    ['ladder add', 'ladder promote', 'ladder copy'],
+    ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
     ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],

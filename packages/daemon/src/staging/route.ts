@@ -1,8 +1,13 @@
-import { Turns } from '@idunn/kernel';
+import { ok, Turns } from '@idunn/kernel';
+import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
+import { send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';
+import { whoAsks } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
+import { uploadRoute } from '../api/upload.ts';
 import { answerWithProgress } from '../api/with-progress.ts';
+import type { CopyOrder } from './work.ts';
 
 /** The work ends with the request. Commands that it has queued by then go on. */
 export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
@@ -17,5 +22,25 @@ export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: Kn
       const queue = body.action === 'add' ? '' : params.target;
       return turns.take(queue, () => changeStaging(parts, params.target, body, { ...caller, progress }));
     });
+  });
+
+  serving(server, parts)('scrubCopy', { knows }, async ({ params: { target }, body, by, signal: gone, reply }) => {
+    const { scrubCopy } = await import('./between-fleets.ts');
+    const { reason: _, ...order } = body;
+    const end = { parts, target, by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
+    const scrubbed = await scrubCopy(end, order as CopyOrder);
+    if (!scrubbed.ok) return scrubbed;
+    void send(reply.type('application/octet-stream'), scrubbed);
+    return null;
+  });
+
+  uploadRoute(server, { ...routeOf('takeCopy'), limitBytes: Infinity }, async ({ request, bytes, signal }) => {
+    const { takeCopy } = await import('./between-fleets.ts');
+    const { target = '' } = request.params;
+    const known = await knows(target);
+    if (!known.ok) return known;
+    const end = { parts, target, by: await whoAsks(parts, request), signal };
+    const taken = await turns.take(target, () => takeCopy(end, bytes));
+    return taken.ok ? ok({ schema: 'idunn.copy-taken/v1', ...taken.value }) : taken;
   });
 }

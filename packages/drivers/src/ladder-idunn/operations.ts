@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Answer, Client, RefusalAnswer } from '@idunn/client';
+import type { Answer, Client, RefusalAnswer, TargetStatus } from '@idunn/client';
 import {
   absent,
   type Clock,
@@ -18,12 +18,15 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
-import type { ReleaseOperations, RolloutEnd, RolloutProgress, Workload } from '@idunn/ladder';
+import type { DataReplacement, ReleaseOperations, RolloutEnd, RolloutProgress, Workload } from '@idunn/ladder';
 import { serverStoreOf } from '@idunn/release';
 import { followRollout } from './rollout.ts';
 
 /** How long an authorization that a promotion signs may be planned by. */
 const AUTHORIZED_MS = 60 * 60_000;
+
+/** How long each command of a copy is followed. The daemon finishes it in any case. */
+const COPY_STEP_MS = 6 * 60 * 60_000;
 
 export interface FleetOptions {
   readonly client: Client;
@@ -91,13 +94,11 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       const read = await status(namespace);
       if (!read.ok) return read;
       const stores = [];
-      for (const { target: workload, admitted, down, machine, away } of read.value.targets) {
-        const earlier = down === undefined ? null : outcomeOf(await client.releases(workload));
-        if (earlier?.ok === false) return earlier;
-        const release = (admitted ?? earlier?.value.releases[0])?.release;
-        const sealed = release === undefined ? null : outcomeOf(await client.inspect(release));
-        if (sealed?.ok === false) return sealed;
-        const state = sealed?.value.dossier?.plan.state;
+      for (const service of read.value.targets) {
+        const { target: workload, admitted, down, machine, away } = service;
+        const last = await lastRelease(client, service);
+        if (!last.ok) return last;
+        const { state } = last.value;
         if (!state) continue;
         const server = serverStoreOf(state);
         if (server) stores.push({ workload, id: server.id, location: state.stateId });
@@ -180,10 +181,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
         const read = await status(namespace);
         if (!read.ok) return read;
         const admitted = read.value.targets.find((one) => one.target === target)?.admitted;
-        // The authorization of the running build may have run out.
-        const known = admitted ? outcomeOf(await client.authorizations(target)) : null;
-        const isSigned = known?.ok === true && known.value.authorizers.length > 0;
-        const authorized = admitted && isSigned ? await authorize(options, namespace, target, admitted.build) : null;
+        const authorized = admitted ? await authorizeAgain(options, namespace, target, admitted.build) : null;
         if (authorized?.ok === false) return authorized;
         const down = await carryOut(options, { kind: 'down', target }, deadlineMs);
         return down.ok ? ok(admitted?.revision ?? null) : down;
@@ -193,11 +191,65 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
         typeof ref === 'string' ? carryOut(options, { kind: 'up', target, ref }, deadlineMs) : ok(undefined),
     }),
 
+    async scrubbedCopy({ namespace, workload, owner }, settings) {
+      const here = await status(namespace);
+      if (!here.ok) return here;
+      const request = { ...settings, owner } as Parameters<Client['scrubCopy']>[1];
+      return outcomeOf(await client.scrubCopy(workload, request));
+    },
+
+    async replaceData(_, order) {
+      const read = await status(order.namespace);
+      return read.ok ? restoreCopy(options, order, read.value.targets) : read;
+    },
+
     sleep: async () => NO_SLEEP,
     wake: async () => NO_SLEEP,
     routeHost: async () => NO_SWITCH,
     dropRoute: async () => NO_SWITCH,
   };
+}
+
+/** The build and the state of what a service runs, or ran before it went down. */
+async function lastRelease(client: Client, { target, admitted, down }: TargetStatus) {
+  const earlier = down === undefined ? null : outcomeOf(await client.releases(target));
+  if (earlier?.ok === false) return earlier;
+  const last = admitted ?? earlier?.value.releases[0];
+  const sealed = last?.release === undefined ? null : outcomeOf(await client.inspect(last.release));
+  return sealed?.ok === false ? sealed : ok({ build: last?.build, state: sealed?.value.dossier?.plan.state });
+}
+
+async function restoreCopy(
+  options: FleetOptions,
+  { namespace, workload, source }: DataReplacement,
+  services: readonly TargetStatus[],
+): Promise<Outcome<readonly string[]>> {
+  const failed = (reason: string): Outcome<never> =>
+    refused(refusal('fleet-refused', reason, { remedy: `See idunn status ${workload} in the fleet ${namespace}.` }));
+  const service = services.find(({ target }) => target === workload);
+  if (service === undefined) return failed(`The fleet ${namespace} has no service ${workload}.`);
+  const last = await lastRelease(options.client, service);
+  if (!last.ok) return last;
+  const { build, state } = last.value;
+  if (!build || !state) return failed(`${workload} has never served in ${namespace}, or keeps no data.`);
+  const copy = await source({ target: workload, state });
+  if (!copy.ok) return copy;
+  try {
+    const authorized = await authorizeAgain(options, namespace, workload, build);
+    if (!authorized.ok) return authorized;
+    const taken = outcomeOf(await options.client.takeCopy(workload, copy.value));
+    if (!taken.ok) return taken;
+    const failures: string[] = [];
+    // The daemon starts the service again after a failed restore too.
+    for (const { kind, transaction } of taken.value.commands) {
+      const end = await followRollout(options, { workload, transaction, deadlineMs: COPY_STEP_MS }, () => {});
+      if (end.kind === 'deadline') return failed(`idunn ${kind} ${workload} has not ended in time.`);
+      if (end.kind === 'failed') failures.push(`idunn ${kind} ${workload}: ${end.because}`);
+    }
+    return failures.length === 0 ? ok(taken.value.notes) : failed(failures.join('\n'));
+  } finally {
+    copy.value.destroy();
+  }
 }
 
 type Order = { readonly target: string } & (
@@ -238,6 +290,17 @@ async function commanded({ client, timers }: FleetOptions, request: Parameters<C
     if (answer.ok || answer.refusal.code !== 'daemon-unreachable' || repeat === REPEATS) return answer;
     await pause(timers, REPEAT_MS);
   }
+}
+
+/** The authorization of the running build may have run out. */
+async function authorizeAgain(
+  options: FleetOptions,
+  fleet: string,
+  target: string,
+  build: string,
+): Promise<Outcome<unknown>> {
+  const known = await options.client.authorizations(target);
+  return known.ok && known.value.authorizers.length > 0 ? authorize(options, fleet, target, build) : ok(undefined);
 }
 
 /** Says that this build may be deployed as this target of this fleet, by the authorizer's key. */

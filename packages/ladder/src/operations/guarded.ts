@@ -2,7 +2,7 @@ import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
 import { type Auditing, record } from '../audit/record.ts';
 import { type Clearance, requireCovers } from '../guard/clearance.ts';
 import type { Slot } from '../ladder/model.ts';
-import type { Placed, ReleaseChanges, ReleaseOperations } from './port.ts';
+import type { DataReplacement, Placed, ReleaseChanges, ReleaseOperations } from './port.ts';
 
 /**
  * Performs one change, if `covered` (the result of a clearance check) allows it. It records the intent, makes the
@@ -45,6 +45,7 @@ export function guardedOperations(operations: ReleaseOperations, auditing: Audit
       guardedChange(auditing, requireCovers(clearance, request.namespace), name, request.namespace, () =>
         change(clearance, request),
       );
+  const replaceData = operations.replaceData?.bind(operations);
   return {
     description: operations.description,
     currentRelease: (at) => operations.currentRelease(at),
@@ -64,6 +65,13 @@ export function guardedOperations(operations: ReleaseOperations, auditing: Audit
         return operations.scale?.(clearance, order, progress) ?? refused(refusal('ladder-operation-failed', reason));
       });
     },
+    ...(operations.scrubbedCopy === undefined ? {} : { scrubbedCopy: operations.scrubbedCopy.bind(operations) }),
+    ...(replaceData && {
+      replaceData(clearance: Clearance, order: DataReplacement) {
+        const [covered, what] = [requireCovers(clearance, order.namespace), `replace the data of ${order.workload} in`];
+        return guardedChange(auditing, covered, what, order.namespace, () => replaceData(clearance, order));
+      },
+    }),
     sleep: guard('sleep', (clearance, at) => operations.sleep(clearance, at)),
     wake: guard('wake', (clearance, at) => operations.wake(clearance, at)),
     routeHost: guard('routeHost', (clearance, to) => operations.routeHost(clearance, to)),

@@ -1,6 +1,8 @@
+import type { Readable } from 'node:stream';
 import type { Digest, Evidence, JsonObject, Outcome } from '@idunn/kernel';
 import type { AppControl } from '../data/app-control.ts';
 import type { Clearance } from '../guard/clearance.ts';
+import type { ServicePlace } from '../places/schema.ts';
 
 /** One thing that runs in a namespace. */
 export interface Workload {
@@ -121,6 +123,12 @@ export interface HostRoute {
   readonly tls: string | null;
 }
 
+export interface DataReplacement extends Placed {
+  readonly workload: string;
+  /** Makes the copy. Only the drivers read `owner`, which describes the workload that gets it. */
+  readonly source: (owner: unknown) => Promise<Outcome<Readable>>;
+}
+
 /** A cluster, a fleet, or whatever else runs slots. */
 export interface ReleaseOperations extends ReleaseReadings, ReleaseChanges {
   /** Describes the cluster or fleet, for display. */
@@ -129,4 +137,11 @@ export interface ReleaseOperations extends ReleaseReadings, ReleaseChanges {
   controlOf?(workload: string, deadlineMs: number): AppControl;
   /** The stores of all workloads. Omitted by drivers that do not know them. */
   stores?(at: Placed): Promise<Outcome<readonly WorkloadStore[]>>;
+  /** A new backup of all stores of a workload, scrubbed where it runs. The caller destroys the stream. */
+  scrubbedCopy?(
+    at: Placed & { readonly workload: string; readonly owner: unknown },
+    settings: Omit<ServicePlace, 'name'>,
+  ): Promise<Outcome<Readable>>;
+  /** Restores such a backup, and starts the workload on it. Resolves with notes for the user. */
+  replaceData?(clearance: Clearance, order: DataReplacement): Promise<Outcome<readonly string[]>>;
 }

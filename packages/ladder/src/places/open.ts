@@ -13,7 +13,7 @@ import { readBytes, realPath } from './files.ts';
 import { type Floor, type Floors, floorOf, keptAt } from './floor.ts';
 import { storesLeftOut, whyNotHere } from './left-out.ts';
 import { parsePlaces } from './parse.ts';
-import type { FleetPlace, PlacesFile, RunsPlace } from './schema.ts';
+import type { FleetPlace, PlacesFile, RunsPlace, ServicePlace } from './schema.ts';
 import { accountConfig } from './service-account.ts';
 
 export interface PlacesOptions {
@@ -52,6 +52,8 @@ export interface OpenLadder {
   /** Refused as `place-missing` when the places file does not say what runs the slot. Not guarded yet. */
   operations(slot: Slot): Promise<Outcome<ReleaseOperations>>;
   data(slot: Slot): Promise<Outcome<AppData>>;
+  /** The service of a fleet that the places file names for copies. */
+  service?(slot: Slot): ServicePlace | undefined;
   /** The other stores of the service whose data the slot names. Only a fleet knows them. */
   leftOut(slot: Slot): Promise<readonly Part[]>;
 }
@@ -100,6 +102,7 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     notes: floor.value.notes,
     audit: places.value?.audit ?? null,
     operations,
+    service: (slot) => place(slot)?.service,
     async data(slot) {
       const at = place(slot)?.data;
       if (at === undefined) return missing(slot, 'data');

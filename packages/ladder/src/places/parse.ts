@@ -30,6 +30,11 @@ export function parsePlaces(
     ...strangers.map((name) =>
       faultAt(document, ['slots', name], 'undefined-reference', `the ladder has no slot ${name}; it has ${names}`),
     ),
+    ...Object.entries(places.slots)
+      .filter(([, { runs, service }]) => service !== undefined && runs?.kind !== 'idunn')
+      .map(([name]) =>
+        faultAt(document, ['slots', name, 'service'], 'invalid-value', 'a service needs runs with the kind idunn'),
+      ),
     ...sharedData(places.slots).map(({ slot, other }) =>
       faultAt(document, ['slots', slot, 'data'], 'data-shared', `${slot} has its data where ${other} has its own`),
     ),
@@ -43,10 +48,11 @@ function located({ audit, baseline, slots, ...rest }: PlacesFile, at: (path: str
     audit: at(audit),
     ...(baseline === undefined ? {} : { baseline: at(baseline) }),
     slots: Object.fromEntries(
-      Object.entries(slots).map(([name, { runs, data }]) => [
+      Object.entries(slots).map(([name, { runs, service, data }]) => [
         name,
         {
           ...(runs === undefined ? {} : { runs: runsAt(runs, at) }),
+          ...(service === undefined ? {} : { service }),
           ...(data === undefined ? {} : { data: dataAt(data, at) }),
         },
       ]),

@@ -56,6 +56,14 @@ const data = z.discriminatedUnion('kind', [
   }),
 ]);
 
+/** A service of a fleet, and how a copy for it is scrubbed. */
+const service = z.strictObject({
+  name: word,
+  neutralise: statements,
+  scrub: z.union([z.array(word).min(1), z.literal(false)], 'a command such as [bin/scrub], or false').optional(),
+  uploads: z.boolean().default(true),
+});
+
 /**
  * What a ladder file does not say: what runs each slot and where its data is. Paths are absolute or relative to the
  * file. Secrets are named by file, never written into it.
@@ -67,11 +75,15 @@ export const placesSchema = z.strictObject({
   /** A ladder file that no other can override: the slots that it guards stay guarded. */
   baseline: path.optional(),
   demotions: z.enum(['refuse', 'report-and-keep-guarded']).default('refuse'),
-  slots: z.record(z.string(), z.strictObject({ runs: runs.optional(), data: data.optional() })),
+  slots: z.record(
+    z.string(),
+    z.strictObject({ runs: runs.optional(), service: service.optional(), data: data.optional() }),
+  ),
 });
 
 export type PlacesFile = z.infer<typeof placesSchema>;
 export type RunsPlace = z.infer<typeof runs>;
+export type ServicePlace = z.infer<typeof service>;
 export type DataPlace = z.infer<typeof data>;
 /** A slot that is a fleet of Idunn. */
 export type FleetPlace = Extract<RunsPlace, { kind: 'idunn' }>;

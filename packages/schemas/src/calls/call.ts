@@ -20,7 +20,7 @@ export interface ApiCall<
   readonly body: Body;
   /** For a stream, the schema of each message or line. */
   readonly answer: Answer;
-  readonly as?: 'text/event-stream' | 'application/x-ndjson' | 'text/plain';
+  readonly as?: 'text/event-stream' | 'application/x-ndjson' | 'text/plain' | 'application/octet-stream';
 }
 
 type More<Query> = Pick<ApiCall, 'as'> & { readonly query?: Query };

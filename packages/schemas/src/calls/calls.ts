@@ -87,6 +87,10 @@ const deployments = {
     'stagingEvent',
     { as: 'application/x-ndjson' },
   ),
+  scrubCopy: post('/v1/targets/:target/scrub', 'A new backup, scrubbed', 'scrubbedCopyRequest', 'backupBytes', {
+    as: 'application/octet-stream',
+  }),
+  takeCopy: post('/v1/targets/:target/copy', 'Replace the data by a scrubbed backup', 'bytes', 'copyTaken'),
   listVariables: get('/v1/targets/:target/variables', 'The variables of the binding', 'variableList'),
   changeVariables: post(
     '/v1/targets/:target/variables',

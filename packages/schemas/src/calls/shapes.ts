@@ -30,6 +30,7 @@ export const eventMessage = z.union([s.engineEvent, s.regionEvent, s.transaction
 export const logEntry = z.union([s.logLine, s.logEnd]);
 export const metricsText = z.string();
 export const requestCounts = z.object({ requests: z.record(z.string(), z.number()) });
+export const backupBytes = z.string();
 export const logText = z.string();
 export const openApi = z.looseObject({});
 export const inputTaken = z.object({ taken: z.boolean() });

@@ -82,7 +82,7 @@ function describe(
     body === 'bytes'
       ? { 'application/octet-stream': {} }
       : body && { 'application/json': { schema: refTo(shapeOf(body), 'Request') } };
-  const isStream = as !== undefined && as !== 'text/plain';
+  const isStream = as === 'text/event-stream' || as === 'application/x-ndjson';
   return {
     summary,
     parameters: [...inPath, ...inQuery],
