@@ -21,7 +21,7 @@ test('ladder files copy all stores of a service between fleets', async (t) => {
   const [far, near] = [await addMail(machine.fleet), await addMail(plain)];
   await machine.place('mail');
   await Promise.all([machine.add(), plain.daemon()]);
-  const powers = ['route', 'secrets', 'uploads', 'export', 'backups', 'restore'];
+  const powers = ['route', 'secrets', 'uploads', 'export', 'backups', 'restore', 'exec'];
   await machine.grant(['mail'], powers, [join(machine.fleet.work, 'mail'), machine.fleet.directory]);
   await machine.start();
   await Promise.all([far, near].map((mail) => mail.must('up', '--from', '.')));

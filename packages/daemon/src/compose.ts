@@ -206,6 +206,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       (await projectWriteNotes(context, fleetContainers(context, drivers.hosts, engine), target)) ??
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
     drafting: { context, drivers },
+    markerOf: (target: string) => bucket.watch.markerOf(target),
     forge,
     ending,
   };

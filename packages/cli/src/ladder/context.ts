@@ -71,7 +71,7 @@ export async function withLadder(
     fleets: (place) => operateFleet(environment, place),
   });
   if (!open.ok && !usesLadderFile(environment, Object.keys(options))) {
-    const remedy = `idunn ladder add staging needs no such file, and show, promote and copy then work. ${open.refusal.remedy}`;
+    const remedy = `For a staging without such a file, run idunn ladder add staging. ${open.refusal.remedy}`;
     return refuse(environment, json, { ...open.refusal, remedy });
   }
   if (!open.ok) return refuse(environment, json, open.refusal);

@@ -58,6 +58,7 @@ import type { DeploymentLogs } from '../logs/deployment-logs.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import type { MoveParts } from '../move/api.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
+import type { StoredMarker } from '../offsite/markers.ts';
 import type { Poller } from '../polling/poller.ts';
 import type { Previews } from '../previews/api.ts';
 import type { ReadProject } from '../project-views.ts';
@@ -131,6 +132,8 @@ export interface RouteParts extends Pick<RouteSettingsKeeper, 'maintenanceOf' | 
 /** The dependencies of the API's routes. Tests supply fakes. */
 export interface ApiParts {
   readonly drafting?: Omit<DraftDeps, 'isKnown' | 'unproven'> & { readonly drivers: Drivers };
+  /** Says that a service was restored on another machine. */
+  markerOf?(target: string): StoredMarker | undefined;
   /** Identifies the caller on this connection, and how that was proven. */
   requester(socket: Socket): Promise<string>;
   readonly engine: EngineApi;

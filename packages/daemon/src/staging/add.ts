@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
-import { isClusterBinding, serverStoreOf } from '@idunn/release';
+import { isClusterBinding, isFromGit, serverStoreOf } from '@idunn/release';
 import { serverOfStore } from '../fleet/apps.ts';
 import { shownName } from '../move/view.ts';
 import { grantBinding } from '../new-service/add.ts';
@@ -122,6 +122,9 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
     named('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${named('missing')}.`,
     withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
     withheld && `These stay with production: ${withheld}.`,
+    app.binding.source.poll !== undefined && isFromGit(app.binding.source)
+      ? `Production still deploys each new commit. To deploy only by promotion, delete poll from ${app.document.file}.`
+      : '',
     app.binding.route?.password ? 'Visitors need the same password as in production.' : '',
   ].filter(Boolean);
 }

@@ -2,10 +2,11 @@
 import type { Readable } from 'node:stream';
 import { lastServed } from '@idunn/authority';
 import { openScrubbed, type ScrubOrder } from '@idunn/host';
-import { digestJson, type Outcome, ok } from '@idunn/kernel';
+import { digestJson, type Outcome, ok, refused } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { resultOf } from '../new-service/add.ts';
+import { restoredElsewhere } from '../offsite/markers.ts';
 import { storedText } from '../previews/project.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
@@ -28,6 +29,8 @@ export async function buildVariables(call: StagingCall, binding: Binding): Promi
 
 export const ownProduction = (call: StagingCall): ProductionPort => ({
   async read(target) {
+    const marker = call.parts.markerOf?.(target);
+    if (marker !== undefined) return refused(restoredElsewhere(marker));
     const { store, fleet } = call.context;
     const [live, bound] = [await builtLast(store, target), (await fleet.read(target)).fleet.bindings.get(target)];
     if (live === null || bound === undefined || (await readRecord(store, 'target', target))?.down?.left)
@@ -56,6 +59,8 @@ export const ownProduction = (call: StagingCall): ProductionPort => ({
 
 async function scrubbedBackup(call: StagingCall, target: string, copy: CopyDownOrder): Promise<Outcome<Readable>> {
   const { context, drivers, parts, by, signal, progress } = call;
+  const marker = parts.markerOf?.(target);
+  if (marker !== undefined) return refused(restoredElsewhere(marker));
   const record = await readRecord(context.store, 'target', target);
   const served = record && record.down?.left !== true && lastServed(record);
   const plan = served && (await readServicePlan(context.store, served.plan));
