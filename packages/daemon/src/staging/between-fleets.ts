@@ -6,7 +6,7 @@ import type { ApiParts } from '../api/deps.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { namesScrub, replaceData } from './copy.ts';
 import { ownProduction } from './production.ts';
-import { type CopyOrder, cannot, type StagingCall, type StagingChange } from './work.ts';
+import { type CopyDownOrder, cannot, type StagingCall, type StagingChange } from './work.ts';
 
 interface CopyEnd extends Pick<StagingCall, 'by' | 'signal'> {
   readonly parts: ApiParts;
@@ -28,7 +28,7 @@ async function withBinding<T>(
   return work({ ...drafting, parts, by, signal, progress: (): void => {} }, binding).catch(asRefused);
 }
 
-export async function scrubCopy(end: CopyEnd, order: CopyOrder): Promise<Outcome<Readable>> {
+export async function scrubCopy(end: CopyEnd, order: CopyDownOrder): Promise<Outcome<Readable>> {
   if (!namesScrub(order)) return cannot('Nothing says how to scrub the copy.', 'Give scrub or neutralise.');
   return withBinding(end, (call) => ownProduction(call).scrubbed(end.target, order));
 }
