@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -83,6 +84,9 @@ async function backUp(t: TestContext, fleet: Fleet) {
 }
 
 async function staysDown(fleet: Fleet, ...targets: string[]): Promise<void> {
+  // The machine has booted since its daemon last read the bucket.
+  const seenFile = join(fleet.work, 'state/.offsite-seen.json');
+  await writeFile(seenFile, JSON.stringify({ ...JSON.parse(await readFile(seenFile, 'utf8')), bootId: 'earlier' }));
   await fleet.daemon();
   for (const target of targets) {
     const { away } = await until(
@@ -92,6 +96,12 @@ async function staysDown(fleet: Fleet, ...targets: string[]): Promise<void> {
     assert.match(away?.reason ?? '', /was restored on/);
     assert.doesNotMatch(await must(fleet, 'history', target, '--json'), /continuity/);
   }
+  // Its servers are down by now, which is no fault of the app.
+  const { health, incidents } = await statusOf(fleet);
+  assert.deepEqual([health, incidents], ['down', []]);
+  const shown = await must(fleet, 'status', 'shop');
+  assert.match(shown, /away +shop was restored on/);
+  assert.doesNotMatch(shown, /unhealthy|unreadable|\bstart|needs|could be lost/i);
   assert.notEqual((await fleet.idunn('up', 'shop')).code, 0);
 }
 
@@ -131,6 +141,9 @@ test('the daemon’s machine is lost, and its app joins another fleet with its s
 
   await staysDown(old, 'shop', 'shop-postgres', 'shop-redis');
   await readFile(join(old.work, 'shop/uploads/late'));
+  await must(old, 'remove', 'shop', '--confirm', 'shop', '--with-parts', '--delete-state', '--no-backup');
+  assert.equal(existsSync(join(old.work, 'shop/uploads')), false);
+  assert.equal(await visit(other), newer);
   await must(other, 'offsite', 'backup');
   const { possibleLoss } = await statusOf(other);
   await minio.stop();
@@ -157,6 +170,8 @@ test('after the whole fleet was restored, the old machine neither serves nor upl
   await must(old, 'backup', 'shop');
   assert.match((await old.idunn('offsite', 'backup')).err, /was restored on/);
   assert.deepEqual(JSON.parse(await must(old, 'offsite', 'list', '--json')).waiting, []);
+  await must(old, 'remove', 'shop', '--confirm', 'shop');
+  await readFile(join(old.work, 'shop/uploads/photo'));
 });
 
 test('an agent’s machine is lost, and its app comes to the daemon’s', { skip }, async (t) => {

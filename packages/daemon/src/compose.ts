@@ -107,6 +107,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const rehearsed = new Rehearsed(context.machine.clock);
   const policies = new Policies(context);
   const bucket = await openBucketKnowledge(context);
+  const { isRestoredElsewhere } = bucket;
   const freeze = withBootWait(await stops(context, () => bindings.missing), bucket.watch, context);
   const sleep = composeSleep(context, drivers, freeze, () => engine);
   const watching: DaemonWatches = composeWatching(
@@ -124,7 +125,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     withMarkers(region.home, bucket.watch, context),
     policies,
     () => notify.hasListeners(),
-    createRemoval(context, { ...drivers, people: () => page }),
+    createRemoval(context, { ...drivers, isRestoredElsewhere, people: () => page }),
   ).then((made) => drivers.moves.guard(made));
   const moves = new ServiceMoves({ context, drivers, engine });
   const events = new EventLog(context.machine.ids.fresh('life'));
@@ -155,7 +156,7 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const notify: Notify = await composeNotify(context, drivers, engine, tried);
   const backups = composeBackups(context, drivers, engine, sleep, bucket);
   const bindings: BindingWatch = new BindingWatch(context, engine);
-  const ending = endingParts({ context, drivers, engine, keeper, region, exit });
+  const ending = endingParts({ isRestoredElsewhere, context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>
     releaseIfDown(context.store, drivers, target).catch((err: unknown) => {
       if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');

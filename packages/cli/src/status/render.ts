@@ -165,7 +165,11 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
 
 /** The detail lines of a target. With `trouble`, only the lines that show a problem. */
 export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
-  const { admitted, adoption, attended } = target;
+  const { admitted, adoption, attended, away, down } = target;
+  // This machine cannot start such a service, so advice on its dependencies, jobs or backups would mislead.
+  if (away?.code === 'service-elsewhere' && target.health === 'down' && down && !down.left && !target.move) {
+    return [...downLines(target, nowMs), ...target.incidents.map((one) => incidentText(one, nowMs, style))];
+  }
   const detail = (lines: string[], hasProblem = false): string[] => (shown === 'all' || hasProblem ? lines : []);
   const certificates = target.route?.certificates ?? [];
   // A failing probe is normal for a program that is still starting.

@@ -24,7 +24,7 @@ interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'>, BucketKnowledge
 
 export function composeOffsite(
   context: DaemonContext,
-  { keeper, hosts, source, look, prune, watch, lastSeen }: OffsiteDeps,
+  { keeper, hosts, source, look, prune, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
   engine: Pick<EngineApi, 'reportBackups'>,
 ): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
   const { fleet, machine, directories } = context;
@@ -44,6 +44,7 @@ export function composeOffsite(
         : checked;
     },
     listed: (backups) => void lastSeen.update({ backups }),
+    lastDrill: () => lastSeen.read().lastDrill,
     report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
     clock: machine.clock,
     timers: machine.timers,
@@ -57,7 +58,7 @@ export function composeOffsite(
   };
   const parts: OffsiteParts = {
     list,
-    isRestoredElsewhere: (target) => watch.markerOf(target) !== undefined,
+    isRestoredElsewhere,
     possibleLoss: (target) => possibleLoss(fleet.last.fleet, target, lastSeen.read().backups),
     importService: (request, by) =>
       imports.take('import', async () => (await import('./import-service.ts')).importService(context, request, by)),

@@ -10,10 +10,13 @@ export interface SeenInBucket {
   readonly markers?: readonly StoredMarker[];
   /** The objects of markers that were judged as drills. */
   readonly drills?: readonly string[];
+  readonly lastDrill?: StoredMarker;
   /** The bucket refused this machine's key while its services ran. */
   readonly wasDenied?: boolean;
   /** The last boot in which the wait for the markers has ended. */
   readonly bootId?: string;
+  /** When the services of that boot started without the bucket's answer; `null` once it has answered. */
+  readonly startedUnansweredMs?: number | null;
   /** The backups that a restore of this machine would choose from, newest first. */
   readonly backups?: readonly StoredBackup[];
 }

@@ -9,6 +9,7 @@ import { hostIn, restoredElsewhere } from './markers.ts';
 export interface BucketKnowledge {
   readonly lastSeen: LastSeen;
   readonly watch: MarkerWatch;
+  readonly isRestoredElsewhere: (target: string) => boolean;
 }
 
 export async function openBucketKnowledge(context: DaemonContext): Promise<BucketKnowledge> {
@@ -22,7 +23,7 @@ export async function openBucketKnowledge(context: DaemonContext): Promise<Bucke
     timers: context.machine.timers,
     log: (text) => context.log.warn({ part: 'offsite' }, text),
   });
-  return { lastSeen, watch };
+  return { lastSeen, watch, isRestoredElsewhere: (target) => watch.markerOf(target) !== undefined };
 }
 
 export const withMarkers = (home: HomePort, watch: MarkerWatch, { fleet }: DaemonContext): HomePort => ({

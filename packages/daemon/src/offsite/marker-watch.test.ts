@@ -119,3 +119,29 @@ test('a drill stays one through a failed read, and through a reboot if its marke
   await start('second');
   assert.equal(verdict(), 'runs');
 });
+
+test('a drill stops nothing if the daemon restarts, or lacks the bucket for long', async () => {
+  for (const awayMs of [0, 30 * CHECK_EVERY_MS]) {
+    const { bucket, start, pass, restore, verdict } = bench();
+    await start('second');
+    restore('a/one');
+    bucket.isAway = awayMs > 0;
+    await start('second');
+    await pass(awayMs);
+    assert.equal(verdict(), 'runs');
+    bucket.isAway = false;
+    await pass(CHECK_EVERY_MS);
+    assert.deepEqual([verdict(), bucket.markers.length], ['runs', 0]);
+  }
+});
+
+test('a drill stops nothing that has started without the bucket before it', async () => {
+  const { bucket, start, pass, restore, verdict } = bench();
+  bucket.isAway = true;
+  await start('second');
+  await pass(BOOT_WAIT_MS + CHECK_EVERY_MS);
+  restore('a/one');
+  bucket.isAway = false;
+  await start('second');
+  assert.deepEqual([verdict(), bucket.markers.length], ['runs', 0]);
+});

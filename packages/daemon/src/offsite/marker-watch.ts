@@ -7,8 +7,6 @@ export const CHECK_EVERY_MS = 60_000;
 export const FIRST_ANSWER_MS = 5_000;
 /** After a boot, services wait this long for the bucket. Then they start, or its outage would be theirs too (I9). */
 export const BOOT_WAIT_MS = 120_000;
-/** A daemon that has not reached the bucket for longer may have been given up. */
-const CONNECTED_MS = 300_000;
 
 export interface MarkerWatchDeps {
   readonly isConfigured: () => boolean;
@@ -27,8 +25,6 @@ export class MarkerWatch {
   readonly #stop = new AbortController();
   readonly #listeners = new Set<() => void>();
   #checking: Promise<Outcome<unknown>> | null = null;
-  /** When the last check succeeded. */
-  #answeredMs: number | null = null;
   #waitingSinceMs: number | null = null;
   #isKeyRevoked = false;
   #cancelCheck: (() => void) | null = null;
@@ -48,7 +44,7 @@ export class MarkerWatch {
       this.#cancelWait = timers.after(BOOT_WAIT_MS, () => {
         if (this.#isKeyRevoked) return;
         log('the bucket has not said whether a service was restored elsewhere; the services start');
-        void this.#accept(this.markers);
+        void this.#accept(this.markers, clock.wallMs());
       });
     }
     await within(timers, FIRST_ANSWER_MS, this.check());
@@ -97,7 +93,7 @@ export class MarkerWatch {
   }
 
   async #read(): Promise<Outcome<unknown>> {
-    const { list, remove, seen, clock, log } = this.#deps;
+    const { list, remove, seen, log } = this.#deps;
     const listed = await list(this.#stop.signal);
     if (!listed.ok) {
       if (!['bucket-key-refused', 'bucket-access-denied'].includes(listed.refusal.code)) return listed;
@@ -107,9 +103,11 @@ export class MarkerWatch {
     }
     const drills = listed.value.filter((one) => this.#isOfDrill(one));
     const newDrill = drills.find((one) => !seen.read().drills?.includes(markerObject(one)));
-    this.#answeredMs = clock.wallMs();
-    await seen.update({ drills: drills.map(markerObject), wasDenied: false });
-    await this.#accept(listed.value.filter((one) => !drills.includes(one)));
+    await seen.update({ drills: drills.map(markerObject), wasDenied: false, ...(newDrill && { lastDrill: newDrill }) });
+    await this.#accept(
+      listed.value.filter((one) => !drills.includes(one)),
+      null,
+    );
     if (newDrill !== undefined)
       log(`${newDrill.to} restored this fleet while this machine ran; that counts as a drill`);
     if (drills.length > 0) await remove(drills, this.#stop.signal);
@@ -117,24 +115,24 @@ export class MarkerWatch {
   }
 
   /**
-   * Operators try the restore of a whole fleet beside production, which must serve on. This daemon was not lost if it
-   * has reached the bucket shortly before and after the marker was written.
+   * Operators try the restore of a whole fleet beside production, which must serve on. So its marker stops nothing on
+   * a machine whose services have run since before it, in this boot.
    */
   #isOfDrill(marker: StoredMarker): boolean {
-    const { drills = [], bootId } = this.#deps.seen.read();
+    const { drills = [], bootId, startedUnansweredMs = null } = this.#deps.seen.read();
     if (drills.includes(markerObject(marker))) return true;
     if (!isOfWholeFleet(marker) || this.markers.some(isOfWholeFleet)) return false;
     // An earlier version read no markers and has served on, so its upgrade must not stop anything.
     if (bootId === undefined) return true;
-    // The clock of a suspended machine may have stood still, so the store's counts too.
-    const latestMs = Math.max(marker.atMs, this.#deps.clock.wallMs());
-    return this.#answeredMs !== null && latestMs < this.#answeredMs + CONNECTED_MS;
+    if (bootId !== this.#deps.clock.bootId) return false;
+    // A marker that an answer in this boot lacked is newer than the boot, whatever the clocks say.
+    return startedUnansweredMs === null || startedUnansweredMs < marker.atMs;
   }
 
-  async #accept(markers: readonly StoredMarker[]): Promise<void> {
+  async #accept(markers: readonly StoredMarker[], startedUnansweredMs: number | null): Promise<void> {
     const hasChanged = this.#waitingSinceMs !== null || JSON.stringify(markers) !== JSON.stringify(this.markers);
     this.#cancelWait?.();
-    await this.#deps.seen.update({ markers, bootId: this.#deps.clock.bootId });
+    await this.#deps.seen.update({ markers, startedUnansweredMs, bootId: this.#deps.clock.bootId });
     this.#waitingSinceMs = null;
     if (hasChanged) for (const listener of this.#listeners) listener();
   }

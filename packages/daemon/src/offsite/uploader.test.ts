@@ -7,6 +7,7 @@ import { ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { objectOf, storedAs } from './layout.ts';
 import type { LocalBackup } from './local.ts';
+import type { StoredMarker } from './markers.ts';
 import { type UploadRound, uploadRound } from './round.ts';
 import { AFTER_DEPLOYMENT_MS, OffsiteUploader, OVERDUE_MS, RETRY_MS, WAITING_LIMIT } from './uploader.ts';
 
@@ -31,6 +32,7 @@ function bench() {
     store: 'up' as 'up' | 'away' | 'hangs',
     refuses: '',
     lacks: null as Refusal | null,
+    drill: undefined as StoredMarker | undefined,
     hasServed: true,
     causes: [] as string[],
     isUnsure: false,
@@ -69,6 +71,7 @@ function bench() {
       },
       prepare: async () => FOLDERS,
       upload: (settings, round) => uploadRound({ ...round, bucket, settings, folders: FOLDERS }),
+      lastDrill: () => world.drill,
       report: (causes, unsure) => Object.assign(world, { causes: [...causes.keys()], isUnsure: unsure !== undefined }),
       clock: time.clock,
       timers: time,
@@ -186,6 +189,16 @@ test('a machine that backs up beside this one is an incident until it has stoppe
   assert.deepEqual(world.causes, []);
   store('f/old', 0);
   await uploader.run(false);
+  assert.deepEqual(world.causes, ['offsite-second-machine']);
+  await pass(2 * DAY_MS);
+  assert.deepEqual(world.causes, []);
+});
+
+test('a restore beside this machine is an incident, even before the other one has uploaded anything', async () => {
+  const { world, start, pass } = bench();
+  world.drill = { target: 'shop', from: 'f/m', to: 'f/new', atMs: new FakeTime().clock.wallMs() };
+  start();
+  await pass(MINUTE_MS);
   assert.deepEqual(world.causes, ['offsite-second-machine']);
   await pass(2 * DAY_MS);
   assert.deepEqual(world.causes, []);

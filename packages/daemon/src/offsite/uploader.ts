@@ -5,6 +5,7 @@ import { nextTime, type OffsiteSettings } from '@idunn/release';
 import type { Folders } from './folders.ts';
 import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
+import type { StoredMarker } from './markers.ts';
 import type { UploadRound } from './round.ts';
 import { NOT_CONFIGURED } from './settings.ts';
 
@@ -29,11 +30,17 @@ export interface UploaderDeps {
   ) => Promise<Outcome<unknown>>;
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
+  /** The last restore of the whole fleet through which this machine has served on. */
+  readonly lastDrill?: () => StoredMarker | undefined;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
 }
+
+/** Another machine counts as stopped once it has missed a scheduled backup. */
+const mayStillRun = ({ schedule }: OffsiteSettings, seenMs: number, nowMs: number): boolean =>
+  nowMs < (nextTime(schedule, seenMs) ?? 0) + OVERDUE_MS;
 
 /** Decides when the fleet is backed up and when backups are uploaded, and reports failures. */
 export class OffsiteUploader {
@@ -174,9 +181,7 @@ export class OffsiteUploader {
       this.#stored = new Set(stored.map(({ name }) => name));
       this.#deps.listed?.(backupsFor(stored, source));
       const other = secondMachine(stored, source);
-      // Another machine counts as stopped once it has missed a scheduled backup.
-      const nextMs = other && nextTime(settings.schedule, Date.parse(other.last));
-      const isRunning = other !== undefined && nowMs < (nextMs ?? 0) + OVERDUE_MS;
+      const isRunning = other !== undefined && mayStillRun(settings, Date.parse(other.last), nowMs);
       this.#secondMachine = isRunning ? `${other.source} also backs up this fleet, last at ${other.last}.` : null;
     };
     const uploaded = await upload(settings, { local: hasServed ? listed.backups : [], nowMs, saw, signal });
@@ -209,6 +214,11 @@ export class OffsiteUploader {
       causes.set('offsite-failed', because);
     }
     if (this.#failure !== null) causes.set('offsite-failed', this.#failure.because);
+    const [settings, drill] = [this.#deps.settings(), this.#deps.lastDrill?.()];
+    if (settings !== undefined && drill !== undefined && mayStillRun(settings, drill.atMs, nowMs)) {
+      const at = new Date(drill.atMs).toISOString();
+      causes.set('offsite-second-machine', `${drill.to} restored this fleet at ${at}, and this machine serves on.`);
+    }
     if (this.#secondMachine !== null) causes.set('offsite-second-machine', this.#secondMachine);
     if (this.#behindSinceMs !== null && nowMs > this.#behindSinceMs + OVERDUE_MS) {
       causes.set('offsite-overdue', `Uploads are behind since ${new Date(this.#behindSinceMs).toISOString()}.`);

@@ -27,7 +27,7 @@ async function region(t: TestContext, prefix: string) {
 
 test('a standby installs the home’s very Python, and takes its certificate authority', options, async (t) => {
   const { web2, release, needs } = await region(t, 'tools');
-  assert.deepEqual(needs.interpreters, [`arch:${process.arch}`, 'an Idunn newer than 0.2.0']);
+  assert.deepEqual(needs.interpreters, [`arch:${process.arch}`, 'a newer Idunn']);
   assert.deepEqual(lacking(needs), []);
   const file = join(web2.fleet, 'fleet.toml');
   put(file, readFileSync(file, 'utf8').replace(/\[acme][^[]+/, ''));

@@ -17,12 +17,14 @@ export interface EndingDeps {
   readonly engine: EngineApi;
   readonly keeper: ObserverKeeper;
   readonly region: Pick<RegionSlot, 'membership'>;
+  readonly isRestoredElsewhere: (target: string) => boolean;
   /** Shuts the daemon down gracefully. */
   readonly exit: () => void;
 }
 
 /** The API's calls that end a target or the whole fleet. */
-export function endingParts({ context, drivers, engine, keeper, region, exit }: EndingDeps): EndingParts {
+export function endingParts(deps: EndingDeps): EndingParts {
+  const { context, drivers, engine, keeper, region, isRestoredElsewhere, exit } = deps;
   const { teardown } = drivers.hosts.local;
   let isEnding = false;
 
@@ -48,7 +50,7 @@ export function endingParts({ context, drivers, engine, keeper, region, exit }: 
   return {
     isEnding: () => isEnding,
     isRepeat: async (operationId) => (await readRecord(context.store, 'operation', operationId)) !== null,
-    removal: (asked) => previewRemoval(context, drivers, engine, asked),
+    removal: (asked) => previewRemoval(context, drivers, engine, asked, isRestoredElsewhere(asked.target)),
     async endFleet(remove, by) {
       if (isEnding) return refused(refusal('fleet-ending', 'Another command is ending the fleet.'));
       isEnding = true;

@@ -11,7 +11,7 @@ import { asRefused } from '../machines/refusals.ts';
 import type { PeopleStore } from '../page/people.ts';
 import { secretsOfData } from '../project-binding/template.ts';
 import { listRecords } from '../records.ts';
-import { recordedPlan, recordedState } from './records.ts';
+import { deletablePart, recordedPlan, recordedState } from './records.ts';
 import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends StateDrivers {
@@ -20,6 +20,7 @@ interface RemovalDrivers extends StateDrivers {
   readonly deploymentLogs?: Pick<Drivers['deploymentLogs'], 'remove'>;
   readonly usage?: Pick<Drivers['usage'], 'remove'>;
   readonly subjects?: Pick<Drivers['subjects'], 'forget'>;
+  readonly isRestoredElsewhere?: (target: string) => boolean;
   readonly people?: () => Pick<PeopleStore, 'forgetService'>;
 }
 
@@ -32,7 +33,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
   const { store, directories } = context;
   return {
     async removeState(target) {
-      const kept = await recordedState(store, target);
+      const kept = deletablePart(await recordedState(store, target), drivers.isRestoredElsewhere?.(target) === true);
       const host = kept === null ? null : hostUnlessRemoved(drivers, kept.machine);
       if (kept === null || host === null) return ok('erased');
       // A repeat after a crash: the stored secrets are deleted only after the database.
@@ -72,6 +73,7 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
   const builds = await buildsOf(context, target);
   const plans = (await listRecords(store, 'plan', target)).map(({ plan }) => plan);
   const last = (await recordedPlan(store, target))?.machine;
+  const isRestored = drivers.isRestoredElsewhere?.(target) === true;
   const visited = machines.visitedBy(target);
   const clusters = plans.flatMap((plan) => (podContractOf(plan.launch) === null ? [] : plan.machine));
   for (const name of new Set([...visited, ...clusters, machine.name])) {
@@ -81,7 +83,7 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
       (machines.entry(plan.machine)?.name ?? machine.name) === name ? (plan.launch ?? []) : [],
     );
     const withDynamicUsers = launches.find(hasDynamicUser);
-    const state = name === last ? await stateToLock(context, host, target) : null;
+    const state = name === last ? await stateToLock(context, host, target, isRestored) : null;
     const files = { activations, ...(state && { state }), ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
     const removing = removeCertificates(store, host.certificates, target, name).then(() =>
       host.upkeep.removeFiles(target, files),

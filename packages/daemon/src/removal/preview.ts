@@ -9,7 +9,7 @@ import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { generatedForData } from '../project-binding/template.ts';
-import { recordedPlan, recordedState } from './records.ts';
+import { deletablePart, recordedPlan, recordedState } from './records.ts';
 import { whyServerStays } from './servers.ts';
 import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
 
@@ -19,6 +19,7 @@ export async function previewRemoval(
   drivers: Drivers,
   engine: EngineApi,
   { target, deleteState }: { readonly target: string; readonly deleteState: boolean },
+  isRestoredElsewhere: boolean,
 ): Promise<Outcome<Removal>> {
   const { fleet, directories, store } = context;
   const [freeze] = (await engine.target(target))?.freezes ?? [];
@@ -28,7 +29,7 @@ export async function previewRemoval(
   }
   const needed = await whyServerStays(fleet.last, (user) => recordedPlan(store, user), { target, deleteState });
   if (needed !== null) return refused(needed);
-  const kept = await recordedState(store, target);
+  const kept = deletablePart(await recordedState(store, target), deleteState && isRestoredElsewhere);
   const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;
   if (why !== null) return refused(why);
   const bound = fleet.last.fleet.bindings.get(target);

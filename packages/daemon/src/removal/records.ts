@@ -1,5 +1,5 @@
 import { lastServed } from '@idunn/authority';
-import type { Plan, StateContract } from '@idunn/release';
+import { type Plan, type StateContract, withoutServer } from '@idunn/release';
 import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 
 /** Whether a target is removed or being removed. A removed target leaves only its commands' receipts. */
@@ -18,6 +18,15 @@ export interface RecordedState {
 export async function recordedState(store: RecordReader, target: string): Promise<RecordedState | null> {
   const plan = await recordedPlan(store, target);
   return plan?.state ? { state: plan.state, machine: plan.machine } : null;
+}
+
+/**
+ * The state that a removal may delete. That leaves out the database of a service that was restored elsewhere: an added
+ * server is down for good, and any other may serve the new machine.
+ */
+export function deletablePart(kept: RecordedState | null, isRestoredElsewhere: boolean): RecordedState | null {
+  if (kept === null || !isRestoredElsewhere) return kept;
+  return { ...kept, state: withoutServer(kept.state) };
 }
 
 /** The plan of the release that served last, else of the newest one that was sealed. It needs no binding. */

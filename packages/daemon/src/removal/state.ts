@@ -2,7 +2,7 @@ import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { fleetOn, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import { type RecordedState, recordedState } from './records.ts';
+import { deletablePart, type RecordedState, recordedState } from './records.ts';
 
 type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups'>;
 
@@ -68,8 +68,9 @@ export async function stateToLock(
   { store, fleet, log }: DaemonContext,
   host: StateHost,
   target: string,
+  isRestoredElsewhere: boolean,
 ): Promise<StateContract | null> {
-  const state = (await recordedState(store, target))?.state;
+  const state = deletablePart(await recordedState(store, target), isRestoredElsewhere)?.state;
   if (state === undefined || !(traitsOf(state).hasServer || state.project)) return null;
   const claim = await host.lease.readClaim(state);
   if (claim.kind === 'unknown' && !state.project)

@@ -84,7 +84,7 @@ export function openManifest(text: string, service: string, release: Digest): Ou
 export const architectureNeed = (architecture: string): string => `arch:${architecture}`;
 
 /** A member up to that version takes this for a program that it lacks, and so is never chosen for the service. */
-export const NEWER_IDUNN = 'an Idunn newer than 0.2.0';
+export const NEWER_IDUNN = 'a newer Idunn';
 
 /** A static release has neither a launch nor a state. */
 type PlanParts = Pick<Partial<Plan>, 'launch' | 'region' | 'state' | 'tools' | 'source' | 'graph'>;
