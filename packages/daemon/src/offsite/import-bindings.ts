@@ -8,6 +8,7 @@ import type { DaemonContext } from '../context.ts';
 import { tomlOf } from '../domains/edit.ts';
 import { MACHINE } from '../machine.ts';
 import { namesIn } from '../records-tool/context.ts';
+import { movedToRoot } from '../variables/moved-root.ts';
 
 /** The app's parts, and then the app. Each document names the file that it will have in `directory`. */
 export async function bindingsInBackup(
@@ -56,7 +57,7 @@ export async function fitBindings(
     let text = binding.node === MACHINE ? document.text : document.text.replace(/^\s*node\s*=.*\n/m, '');
     const root = await otherRoot(context, binding, others);
     if (root !== null) {
-      text = withSetting(text, 'state', 'root', tomlOf(root));
+      text = withDataDirectory(text, binding, root);
       changes.push(`${binding.state?.root} is in use here, so ${binding.target} keeps its data in ${root}.`);
     }
     const taken = others.flatMap(portsOf);
@@ -81,6 +82,15 @@ export async function fitBindings(
   if (fault === undefined) return ok({ bindings, changes });
   const remedy = 'Change the service that has it here, or choose another server with --on.';
   return refused(refusal('init-exists', `${basename(fault.file)} does not fit here: ${fault.message}.`, { remedy }));
+}
+
+/** Variables follow the data. Those of a Compose project name paths in its containers, which do not change. */
+export function withDataDirectory(text: string, { state, compose, environment }: Binding, root: string): string {
+  let changed = withSetting(text, 'state', 'root', tomlOf(root));
+  if (state === undefined || compose !== undefined) return changed;
+  for (const [name, bound] of Object.entries(movedToRoot(environment, { from: state.root, to: root })))
+    changed = withSetting(changed, 'environment', name, tomlOf(bound));
+  return changed;
 }
 
 const portsOf = ({ route }: Binding): number[] =>

@@ -11,6 +11,7 @@ import { type DaemonContext, RECORDS } from '../context.ts';
 import { tomlOf } from '../domains/edit.ts';
 import { MACHINE } from '../machine.ts';
 import { grantBinding } from '../new-service/add.ts';
+import { copySeenCommits } from '../polling/poll-once.ts';
 import { pathsIn } from '../records-tool/content.ts';
 import { scratchIn, withCopy } from '../records-tool/context.ts';
 import { syncTree } from '../records-tool/place.ts';
@@ -50,6 +51,8 @@ export async function importService(
   return await withCopy(site, join(old.state, RECORDS), async (records): Promise<Outcome<ImportedService>> => {
     const secrets = createSecretStore({ records, keyFile: join(old.state, 'secrets.key'), clock: site.clock });
     for (const bound of begun.value.bindings) {
+      const copied = await copySeenCommits(records, context.store, bound.binding.target);
+      if (!copied.ok) return copied;
       const added = await addTarget(context, bound, { ...old, secrets }, by);
       if (!added.ok) return added;
     }

@@ -1,5 +1,5 @@
-// Tells the engine what the bucket's markers mean: a restored service is elsewhere, and an unread bucket is a hold.
-import { type FreezePort, type HomePort, targetOf } from '@idunn/authority';
+// Tells the engine what the markers mean: a restored service is elsewhere, and an unread bucket stops starts.
+import { type FreezePort, type HomePort, targetOf, WHOLE_FLEET } from '@idunn/authority';
 import { digestJson, seen } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { type LastSeen, openLastSeen } from './last-seen.ts';
@@ -51,17 +51,25 @@ const KEY_REVOKED = {
   clearedBy: 'idunn offsite init URL with a key that works, or delete [offsite] from fleet.toml',
 };
 
-export function withBootWait(stops: FreezePort, watch: MarkerWatch, { fleet }: DaemonContext): FreezePort {
+/** The wait is both a hold and a freeze, because a restart and a deployment would each start on the old data. */
+export function withBootWait(
+  stops: FreezePort,
+  watch: Pick<MarkerWatch, 'waitingSinceMs' | 'isKeyRevoked'>,
+  { fleet }: DaemonContext,
+): FreezePort {
+  function waitOf(target: string): ReturnType<FreezePort['read']> | null {
+    const sinceMs = watch.waitingSinceMs;
+    if (sinceMs === null || target === OBSERVER_TARGET || target === WHOLE_FLEET) return null;
+    if (fleet.last.fleet.bindings.get(targetOf(target))?.binding.region !== undefined) return null;
+    const why = watch.isKeyRevoked ? KEY_REVOKED : NO_ANSWER;
+    const since = new Date(sinceMs).toISOString();
+    return Promise.resolve(seen({ by: 'idunn', ...why, since, record: digestJson(sinceMs) }));
+  }
   const waiting: FreezePort = {
     ...stops,
     survey: async () => (watch.waitingSinceMs === null && stops.survey ? stops.survey() : waiting),
-    async readHold(target) {
-      const sinceMs = watch.waitingSinceMs;
-      const isRegional = fleet.last.fleet.bindings.get(targetOf(target))?.binding.region !== undefined;
-      if (sinceMs === null || target === OBSERVER_TARGET || isRegional) return stops.readHold(target);
-      const why = watch.isKeyRevoked ? KEY_REVOKED : NO_ANSWER;
-      return seen({ by: 'idunn', ...why, since: new Date(sinceMs).toISOString(), record: digestJson(sinceMs) });
-    },
+    read: (target, steward) => waitOf(target) ?? stops.read(target, steward),
+    readHold: (target) => waitOf(target) ?? stops.readHold(target),
   };
   return waiting;
 }

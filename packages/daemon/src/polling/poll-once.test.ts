@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { blankTarget, type Command } from '@idunn/authority';
 import { ok, type RecordValue, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
 import type { Binding } from '@idunn/release';
-import { type PollDeps, pollOnce } from './poll-once.ts';
+import { copySeenCommits, type PollDeps, pollOnce } from './poll-once.ts';
 
 const BINDING = { target: 'web', source: { ref: 'refs/heads/main' } } as Binding;
 
@@ -41,7 +41,7 @@ function worldOf(crashAt = -1) {
     },
   };
   const poll = (more: Partial<PollDeps> = {}) => pollOnce({ ...deps, ...more }, BINDING, new AbortController().signal);
-  return { records, operations, poll };
+  return { records, operations, poll, store: deps.store };
 }
 
 test('a commit is deployed by one operation, wherever the daemon dies', async () => {
@@ -81,4 +81,16 @@ test('a commit that was rolled back by mistake is deployed once more, wherever t
     for (let again = 0; again < 3; again++) await poll(retrying).catch(() => null);
     assert.equal(operations.size, 2);
   }
+});
+
+test('after a restore into another fleet, no commit is deployed that the old one tried or rolled back', async () => {
+  const [old, { operations, poll, store }] = [worldOf(), worldOf()];
+  await old.poll();
+  const admissions = ['old', 'bad'].map((revision) => ({ revision, release: `sha256:${revision}` }));
+  old.records.set('target', { ...old.records.get('target'), admissions });
+  await copySeenCommits(old.store, store, 'web');
+  for (const commit of ['new', 'bad']) await poll({ head: () => Promise.resolve(ok(commit)) });
+  assert.equal(operations.size, 0);
+  await poll({ head: () => Promise.resolve(ok('fix')) });
+  assert.equal(operations.size, 1);
 });

@@ -69,12 +69,26 @@ async function standingOf(
   if (record.down !== undefined || (onDuty(record) ?? servedSite(record)) === null) return 'paused';
   // Do not queue commits behind a freeze or a rollout. Afterwards only the newest is deployed.
   if (record.queue.length > 0) return 'busy';
-  const served = [...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision);
-  return { generation: held.generation, served };
+  return { generation: held.generation, served: commitsServed(record) };
+}
+
+const commitsServed = (record: TargetRecord): string[] =>
+  [...admissionsOf(record), ...flipsOf(record)].map(({ revision }) => revision);
+
+/** Carries over what another fleet has tried, so that polling here does not deploy a commit that was rolled back. */
+export async function copySeenCommits(
+  from: Pick<RecordStore, 'get'>,
+  store: PollDeps['store'],
+  target: string,
+): Promise<Outcome<'kept'>> {
+  const [held, polled] = await Promise.all([from.get(keyOf('target', target)), from.get(keyOfPoll(target))]);
+  const served = held === null ? [] : commitsServed(held.value as unknown as TargetRecord);
+  const tried = polled === null ? [] : pollSchema.parse(polled.value).seen;
+  return keep({ store }, target, { seen: [...new Set([...served, ...tried])].slice(0, SEEN_LIMIT), intent: null });
 }
 
 async function keep(
-  { store }: PollDeps,
+  { store }: Pick<PollDeps, 'store'>,
   target: string,
   what: Pick<PollRecord, 'seen' | 'intent'>,
 ): Promise<Outcome<'kept'>> {

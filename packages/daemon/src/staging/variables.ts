@@ -1,5 +1,6 @@
 // Unlike a preview, a staging has a network. So no variable may lead it to a server or a directory of production. Pure.
 import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/release';
+import { movedToRoot } from '../variables/moved-root.ts';
 import { settingOf } from '../variables/settings.ts';
 
 interface StagingSurroundings {
@@ -26,8 +27,7 @@ export function withoutProduction(
       if (isAlwaysGiven(bound)) delete environment[name];
       else environment[name] = '';
     } else if (roots !== undefined && !hasContainers) {
-      const text = `${value}/`.replaceAll(`${roots.from}/`, () => `${roots.to}/`).slice(0, -1);
-      if (text !== value) environment[name] = typeof bound === 'string' ? text : { ...bound, text };
+      Object.assign(environment, movedToRoot({ [name]: bound }, roots));
     }
   }
   return { environment, missing };

@@ -1,0 +1,16 @@
+import type { Binding } from '@idunn/release';
+import { settingOf } from './settings.ts';
+
+/** The variables whose text names a path in the data directory `from`, each with that path in `to`. */
+export function movedToRoot(
+  variables: Binding['environment'],
+  { from, to }: { readonly from: string; readonly to: string },
+): Binding['environment'] {
+  const moved: Record<string, Binding['environment'][string]> = {};
+  for (const [name, bound] of Object.entries(variables)) {
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    const text = `${value}/`.replaceAll(`${from}/`, () => `${to}/`).slice(0, -1);
+    if (kind === 'text' && text !== value) moved[name] = typeof bound === 'string' ? text : { ...bound, text };
+  }
+  return moved;
+}
