@@ -129,6 +129,8 @@ test('the daemon’s machine is lost, and its app joins another fleet with its s
   await other.daemon();
   await must(other, 'up', 'blog');
   restore.push('--service', 'shop');
+  // Its recipe is not where `init` writes one, so the clone names its service.
+  execFileSync('git', ['-C', old.repository, 'config', 'idunn.service', 'shop']);
   assert.match((await other.idunn(...restore)).err, /nobody confirmed/);
   await laptop(...restore, '--on', server, '--fleet', other.directory, '--yes');
   assert.deepEqual([await visit(other), await redis(other, 'GET', 'job')], [saved, 'queued']);
