@@ -38,7 +38,10 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
         command.error('error: --variable takes the name of a variable, without a value');
       }
       const sent = environment.caller?.workTree?.recipe ?? null;
-      const app = to ?? (await import('../init/again.ts')).targetIn(sent) ?? (await targetHere(environment, command));
+      const app =
+        to ??
+        (await import('../init/again.ts')).targetIn(sent) ??
+        (await targetHere(environment, command, '.', `${command.args[0]} --to `));
       finish(
         await (await import('./add.ts')).addServer(environment, app, { kind, version }, command.optsWithGlobals()),
       );

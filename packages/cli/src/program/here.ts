@@ -55,6 +55,8 @@ export async function serviceHere(
         ? `no recipe is in a Git repository here. Run idunn init in one, or name the service: ${example}`
         : `this repository has recipes for ${targets.join(', ')}. Name one: ${example}`;
   const { printable } = await import('../render/print.ts');
-  const missing = flag ? `option '${flag.trim()}'` : `argument '${command.registeredArguments[0]?.name()}'`;
+  const missing = flag
+    ? `option '${flag.trim().split(' ').at(-1)}'`
+    : `argument '${command.registeredArguments[0]?.name()}'`;
   return command.error(`error: missing required ${missing}: ${printable(why)}`);
 }

@@ -23,7 +23,10 @@ export async function onServer(
       const tree = await (await import('../init/work-tree.ts')).openWorkTree(environment);
       // A Compose project has no recipe from which the server could read its name.
       const isNamed = 'to' in command.opts() || (tree.ok && tree.value.recipe !== null);
-      const argv = [...environment.argv, ...(isNamed ? [] : ['--to', await targetHere(environment, command)])];
+      const argv = [
+        ...environment.argv,
+        ...(isNamed ? [] : ['--to', await targetHere(environment, command, '.', `${command.args[0]} --to `)]),
+      ];
       const grant = async (machine: UnpreparedMachine): Promise<Answer<null>> =>
         (await import('../machines/ask-owner.ts')).askAndGrant(environment, machine, command.optsWithGlobals());
       return runOnServer({ ...environment, argv }, destination, { grant, ...(tree.ok && { workTree: tree.value }) });
