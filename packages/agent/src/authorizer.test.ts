@@ -307,10 +307,10 @@ const CALLS_BY_POWER = {
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
-  exec: 'exec.start',
+  exec: 'exec.start transfers.scrubbed',
   compose: 'projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned containers.newerImages',
   uploads: 'transfers.prepare,upload',
-  export: 'transfers.download',
+  export: 'transfers.download,image',
 };
 const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove traffic.checks
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke

@@ -68,7 +68,7 @@ export function ladderCommands(idunn: Command, environment: Environment, finish:
 function addCommand(ladder: Command, environment: Environment, finish: Finish): void {
   staged(ladder.command('add'))
     .description('add a staging environment, with its own data, servers and secrets, and deploy it')
-    .argument('<name>', 'such as staging; its service is SERVICE-NAME', slotName)
+    .argument('<name>', 'the environment, such as staging; it runs as SERVICE-NAME', slotName)
     .option('--on <server>', 'USER@SERVER, or a machine of the fleet (default: production’s)')
     .option('--domain <name>', 'its domain, with HTTPS')
     .option('--agree-to-terms', 'accept the terms of Let’s Encrypt, for the fleet’s first domain')

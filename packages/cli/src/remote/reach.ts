@@ -101,10 +101,12 @@ export function notRemote({ command, argv, host, configuration, fleet, by }: Typ
     IDUNN_HOST: ' For this machine, unset IDUNN_HOST.',
     repository: ' For this machine, name a --fleet.',
   }[by];
+  const hasKeyFile = words.some((word) => word.startsWith('--credentials-file'));
+  const fromHere = hasKeyFile ? 'If the key’s file is here, give it as < FILE in place of the option. Otherwise: ' : '';
   return {
     code: 'command-not-remote',
     reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${here}`,
-    remedy: `Run it on the server: ${ssh} ${oneWord(there)}`,
+    remedy: `${fromHere}Run it on the server: ${ssh} ${oneWord(there)}`,
   };
 }
 

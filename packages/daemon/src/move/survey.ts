@@ -23,7 +23,11 @@ export function machineNamed({ context }: ServiceMoveDeps, name: string): Outcom
   if (agents.includes(name)) return ok(name);
   if (name === MACHINE || name === shownName(MACHINE)) return ok(MACHINE);
   const reason = `The fleet has no machine ${name}. It has ${[shownName(MACHINE), ...agents].join(', ')}.`;
-  return refused(refusal('machine-name-unknown', reason, { remedy: `To add it, run idunn machine add root@${name}.` }));
+  const forFailover = context.fleet.last.fleet.region
+    ? ` For failover, run idunn region join root@${name} instead.`
+    : '';
+  const remedy = `To add it, run idunn machine add root@${name}.${forFailover}`;
+  return refused(refusal('machine-name-unknown', reason, { remedy }));
 }
 
 export async function surveyMove(

@@ -19,6 +19,7 @@ import { recipeFor } from '../project/recipe.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { selectSource } from '../source/selection.ts';
+import { withAssumedTools } from '../tools/grants.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /**
@@ -50,7 +51,7 @@ export async function declare(
     ...checkRelations(parsed.value, bound),
     ...checkLinks(fleet, { recipe: parsed.value, binding: bound }),
     // A binding with prebuilt artifacts allows no runner.
-    ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, bound),
+    ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, withAssumedTools(recipe, bound)),
     ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
   ];
   if (faults.length > 0) return refusedFaults(faults);

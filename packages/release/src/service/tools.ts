@@ -6,16 +6,14 @@ import { compileAnyPlan, type PlanInputs } from '../plan/compile.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
 import { whyOtherMajor } from '../servers/plan.ts';
-import { networkOf, toolsAsked, withToolPrograms, withTools } from '../tools/grants.ts';
+import { networkOf, toolsAsked, withAssumedTools, withToolPrograms, withTools } from '../tools/grants.ts';
 import type { PlannedMachine } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** The inputs as if the tools were installed. Their plan shows every fault, and must not be deployed. */
 export function assumingTools(inputs: PlanInputs): PlanInputs {
-  const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
-  if (asked.length === 0) return inputs;
-  const assumed = asked.map(([name]) => ({ name, directory: `/${name}` }));
-  const binding = withToolPrograms(inputs.binding, assumed);
+  if (toolsAsked(inputs.recipe.recipe, inputs.binding.binding).length === 0) return inputs;
+  const binding = withAssumedTools(inputs.recipe.recipe, inputs.binding);
   const paths = hostQuestions(inputs.fleet, binding).interpreters;
   const all = <T>(value: T) => Object.fromEntries(paths.map((path) => [path, seen(value)]));
   const { interpreters, programs } = inputs.hostFacts;

@@ -50,6 +50,12 @@ export function withToolPrograms(bound: BindingDocument, tools: readonly PlacedT
   return { ...bound, binding: { ...binding, runner, interpreter } };
 }
 
+/** The same before anything is installed, with paths that lead nowhere. It serves only to check the recipe. */
+export function withAssumedTools(recipe: Recipe, bound: BindingDocument): BindingDocument {
+  const assumed = toolsAsked(recipe, bound.binding).map(([name]) => ({ name, directory: `/${name}` }));
+  return withToolPrograms(bound, assumed);
+}
+
 const isNative = ({ kind }: { readonly kind: string }): boolean => kind === 'host-native' || kind === 'bubblewrap';
 
 /** Pins the tools in a plan, and puts them first on the `PATH` of the steps and of the service. */

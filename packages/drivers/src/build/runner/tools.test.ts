@@ -57,6 +57,12 @@ for (const kind of ['host-native', 'bubblewrap']) {
   });
 }
 
+test('a batch can order a service before its language is installed', async (t) => {
+  const { mock, release } = await fleetOf(t);
+  assert.equal(valueOf(await release.declare({ target: 'app' }, never())).target, 'app');
+  assert.deepEqual(mock.installed, []);
+});
+
 test('only an update moves a pin, a rollback gets its own tool, and an unused tool is deleted', async (t) => {
   const { mock, release, plan, releases } = await fleetOf(t);
   const old = await plan();
