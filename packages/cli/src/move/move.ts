@@ -20,7 +20,16 @@ export async function move(
   const own = targets.find(({ target }) => target === service);
   const isOnAgent = (own?.machine ?? own?.move) !== undefined;
   const isOtherMember = machine !== region?.machine && region?.machines.some(({ name }) => name === machine) === true;
-  if (region === undefined || machines.some(({ name }) => name === machine) || (isOnAgent && !isOtherMember)) {
+  const isAgent = machines.some(({ name, state }) => name === machine && state !== 'removed');
+  // The member that runs the service would answer, and it does not know this daemon's agents.
+  if (isAgent && !isOnAgent && region?.services.some((one) => one.service === service)) {
+    return refuse(environment, opened.value.json, {
+      code: 'service-not-movable',
+      reason: `${service} is in a region, and the agent ${machine} is no member of it.`,
+      remedy: `Run idunn move ${service} ${region.machine}, delete [region] from its binding, deploy, and try again.`,
+    });
+  }
+  if (region === undefined || isAgent || (isOnAgent && !isOtherMember)) {
     return moveInFleet(opened.value, { service, machine }, options);
   }
   const code = isOnAgent ? await bringToDaemon(opened.value, service, own?.move !== undefined, options) : EXIT.done;

@@ -35,7 +35,7 @@ async function whyMemberStays(
   const { target } = member;
   const binding = context.fleet.last.fleet.bindings.get(target)?.binding;
   if (binding?.region !== undefined)
-    return notMovable(`${target} is in a region.`, 'Name a member of that region; idunn region status lists them.');
+    return notMovable(`${target} is in a region.`, 'Name a member of that region; idunn status lists them.');
   if (binding !== undefined && isClusterBinding(binding))
     return notMovable(`${target} runs in a cluster.`, 'Take it down, change its binding, and deploy it again.');
   const record = await readRecord(context.store, 'target', target);

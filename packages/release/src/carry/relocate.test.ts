@@ -15,6 +15,15 @@ test('a machine that is alike gets the same plan', () => {
   assert.deepEqual(valueOf(to('home', examplePlan())), examplePlan());
 });
 
+test('a service on an agent of this fleet is not in the way', () => {
+  const bound = binding();
+  const state = { ...(bound.binding.state ?? assert.fail()), root: '/srv/only-on-the-agent' };
+  const other = { ...bound, binding: { ...bound.binding, target: 'other', node: 'web2', state } };
+  const fleet = { ...fleetOf(), id: 'home', bindings: new Map([['other', other]]) };
+  const plan = examplePlan();
+  assert.deepEqual(valueOf(relocatePlan({ plan, bound, fleet, machine: 'local' }, hostFacts())), plan);
+});
+
 test('the users of a plan get this machine’s numbers', () => {
   const plan = examplePlan();
   const identity = { users: [{ name: 'shop', uid: 901 }], group: { name: 'shop', gid: 901 } } as const;

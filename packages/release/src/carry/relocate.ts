@@ -2,7 +2,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { refusedFaults } from '../configuration/fault.ts';
-import { bindTogether, type Fleet } from '../fleet/fleet.ts';
+import { bindTogether, type Fleet, fleetOn } from '../fleet/fleet.ts';
 import type { TransitionContract } from '../model/migration.ts';
 import type { LaunchContract, LaunchProgram, Plan } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
@@ -36,8 +36,10 @@ function asPlanned({ plan, bound }: Relocation): BindingDocument {
   return { ...bound, binding: { ...binding, workload, state: rooted as Binding['state'] } };
 }
 
+/** The services on the fleet's agents share no path, port or user with this one, so they are left out. */
 function withBinding(fleet: Fleet, bound: BindingDocument): Fleet {
-  return { ...fleet, bindings: new Map([...fleet.bindings, [bound.binding.target, bound]]) };
+  const { target, node } = bound.binding;
+  return fleetOn({ ...fleet, bindings: new Map([...fleet.bindings, [target, bound]]) }, node);
 }
 
 /**

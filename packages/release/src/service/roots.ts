@@ -1,3 +1,4 @@
+import { fleetOn } from '../fleet/fleet.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { hostQuestions } from '../plan/host-facts.ts';
 import { checkRoots } from '../roots/check.ts';
@@ -9,7 +10,7 @@ export async function useSourceRoot(ports: ReleaseServicePorts, target: string):
   const { roots, machine, host } = ports;
   const bound = ports.buildsOnly === true ? undefined : ports.fleet().bindings.get(target);
   if (roots === undefined || bound?.binding.node !== machine) return;
-  const fleet = ports.fleet();
+  const fleet = fleetOn(ports.fleet(), machine);
   const folder = rootFolders(fleet.id, bound.binding).source;
   if (folder === roots.current(target, 'source')) return;
   const faults = checkRoots(fleet, bound, await host.look(hostQuestions(fleet, bound)));
