@@ -55,6 +55,17 @@ test('a service and its fleet are taken down and removed', async (t) => {
     assert.equal((await seen())?.down, undefined);
   });
 
+  await t.test('--delete-state is refused for the data that an earlier removal kept, until the next up', async () => {
+    const words = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--no-backup'];
+    await exits(0, ...words);
+    assert.match((await exits(3, ...words, '--delete-state')).err, /removed earlier[^]*idunn up ghostlight/);
+    await exits(0, 'up', 'ghostlight');
+    await exits(0, ...words, '--delete-state');
+    // Nothing is left, so a repeat succeeds.
+    await exits(0, ...words, '--delete-state');
+    await exits(0, 'up', 'ghostlight');
+  });
+
   await t.test('a binding that vanished is an incident, and its target can still be held', async () => {
     await rename(binding, join(work, 'binding.toml'));
     await until(isIncident, (open) => open);

@@ -8,7 +8,7 @@ import { plainRegion } from './lib/plain-region.ts';
 import { NO_REGION } from './lib/region.ts';
 
 test('a staging follows its production to another member of the region', { skip: NO_REGION }, async (t) => {
-  const { work, minio, clone, sh, machine } = await plainRegion(t);
+  const { work, minio, clone, idunn, sh, machine } = await plainRegion(t);
   // Both members have their own directory at the path of the data.
   const root = join(work, 'mail');
   await sh(`git init -qb main; mkdir -p app deployment/idunn ${root}`);
@@ -39,4 +39,18 @@ test('a staging follows its production to another member of the region', { skip:
   await appendFile(file, `[copy]\nneutralise = [{ what = "mail", statement = "UPDATE users SET email = 'x'" }]\n`);
   await a.run('ladder copy production staging');
   assert.deepEqual((await visit(staging)).users, ['x']);
+
+  await t.test('a laptop downloads and uploads a backup of the service on the other member', async () => {
+    const ssh = `#!/bin/sh
+case "$*" in *root@b*) fleet=${b.fleet} ;; *) fleet=${a.fleet} ;; esac
+cd /; IDUNN_FLEET=$fleet exec ${idunn} bridge\n`;
+    await writeFile(join(work, 'ssh'), ssh, { mode: 0o755 });
+    await sh('git config idunn.host ssh://root@a; git config idunn.ssh://root@a.member ssh://root@b');
+    const laptop = (words: string): Promise<string> => sh(`PATH=${work}:$PATH ${idunn} ${words}`);
+    const { users } = await visit(`${b.address}:8080`);
+    await laptop('backup mail --to mail.tar.gz');
+    await visit(`${b.address}:8080/bob`, 'POST');
+    await laptop('restore mail --from mail.tar.gz --confirm mail');
+    assert.deepEqual((await visit(`${b.address}:8080`)).users, users);
+  });
 });

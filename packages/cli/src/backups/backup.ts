@@ -4,7 +4,7 @@ import { type Answer, answered, type BackupAnswer, declined } from '@idunn/clien
 import { snapshotBeside } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
-import { discard, download, forDaemon, temporaryDirectory } from '../remote/files.ts';
+import { discard, download, forDaemon, forTransfer, temporaryDirectory } from '../remote/files.ts';
 import type { SshTunnel } from '../remote/tunnel.ts';
 import { holderOfData } from './app-parts.ts';
 import { renderBackup, renderBackups } from './render.ts';
@@ -25,7 +25,9 @@ export interface BackupOptions extends CommonOptions, TakeOptions {
 
 /** `idunn backup TARGET`: takes a backup, lists the backups, or checks, tries or opens one. */
 export async function backup(environment: Environment, named: string, options: BackupOptions): Promise<number> {
-  const opened = await openContext(environment, options);
+  const first = await openContext(environment, options);
+  const files = { to: options.to, from: options.verify ?? options.try };
+  const opened = first.ok ? await forTransfer(first.value, named, files) : first;
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { client, style } = context;

@@ -25,7 +25,7 @@ function isOfFleet(
   const options = command.opts();
   if (target !== undefined) {
     if (options['wholeFleet'] === true) command.error('error: name a service or --fleet, not both');
-    if (options['confirm'] !== undefined) command.error('error: --confirm goes only with --fleet');
+    if ((options['confirm'] ?? target) !== target) command.error(`error: --confirm does not name ${target}`);
     return false;
   }
   const isNamed = argv.slice(argv.indexOf(command.name())).some((word) => /^--fleet(?:=|$)/.test(word));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { worksRemotely } from '../remote/reach.ts';
 import { run } from '../run.ts';
 import { type CannedAnswers, stage } from '../testing/stage.ts';
 
@@ -48,6 +49,13 @@ test('at a terminal, only an offered number chooses', async (t) => {
 test('--latest skips what a restore or another fleet made', async (t) => {
   const { command } = await restore(t, 'staging --latest --from-service ghostlight');
   assert.partialDeepStrictEqual(command, { target: 'staging', file: '/backups/27.tar.gz', fromService: 'ghostlight' });
+});
+
+test('--confirm may name the service, also from a laptop, and no other', async (t) => {
+  assert.ok(worksRemotely('restore', ['latest', 'confirm']));
+  assert.ok((await restore(t, 'ghostlight --latest --confirm ghostlight')).command);
+  const { code, command } = await restore(t, 'ghostlight --latest --confirm shop');
+  assert.deepEqual([code, command], [2, undefined]);
 });
 
 test('--with-code and --with-parts are one command, which the daemon checks and carries out', async (t) => {

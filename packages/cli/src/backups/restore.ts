@@ -8,7 +8,7 @@ import { commitAfterRestore } from '../follow/outcome.ts';
 import { run } from '../follow/submit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { reasonIn } from '../region/members.ts';
-import { type DaemonFile, forDaemon } from '../remote/files.ts';
+import { type DaemonFile, forDaemon, forTransfer } from '../remote/files.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { chooseParts, holderOfData, reportParts } from './app-parts.ts';
@@ -36,7 +36,8 @@ export async function restore(environment: Environment, target: string, options:
     // A command that names no backup is a usage error, whatever else is wrong.
     return (options.from ?? options.at ?? options.latest) === undefined ? EXIT.usage : code;
   };
-  const opened = await openContext(environment, options);
+  const first = await openContext(environment, options);
+  const opened = first.ok ? await forTransfer(first.value, target, { from: options.from }) : first;
   if (!opened.ok) return giveUp(opened.refusal);
   const context = opened.value;
   const { withCode, withParts: _, ...plain } = options;

@@ -1,7 +1,7 @@
 // Carries backups between this machine and the server, over the bridge.
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
-import { basename, posix } from 'node:path';
+import { basename, posix, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -44,6 +44,18 @@ export interface DaemonFile {
   /** Uploads another file to a path in the copy's directory. */
   upload?(source: string, path: string): Promise<Answer<unknown>>;
   discard?(): Promise<unknown>;
+}
+
+/** The context for a command that may download to `to`, or upload `from`. */
+export async function forTransfer(
+  context: Context,
+  target: string,
+  { to, from }: Readonly<{ to?: string | undefined; from?: string | true | undefined }>,
+): Promise<Answer<Context>> {
+  const uploads = typeof from === 'string' && existsSync(resolve(context.environment.directory, from));
+  if (context.server === undefined || (to === undefined && !uploads)) return answered(context);
+  const { reachHome } = await import('./service-home.ts');
+  return reachHome(context, target);
 }
 
 /** An upload ends on the daemon's machine, where an agent cannot read it. */

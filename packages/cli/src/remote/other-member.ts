@@ -7,7 +7,7 @@ import { HOST_SETTING, rememberedMembers } from './remembered.ts';
 import type { SshDestination } from './ssh.ts';
 import { SshTunnel } from './tunnel.ts';
 
-const CONNECT_SECONDS = 5;
+export const CONNECT_SECONDS = 5;
 const OF_REGION = /^(?:status|incidents|open|drain|rebalance|region (?:ended|code|policy))$/;
 
 /**

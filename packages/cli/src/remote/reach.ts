@@ -53,6 +53,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
     'from',
     'at',
     'latest',
+    'confirm',
     'withCode',
     'withParts',
     'fromService',
@@ -87,12 +88,16 @@ export interface TypedCommand {
   readonly fleet: string | null;
 }
 
-/** The refusal of a command that does not work through `--host`, with the line that runs it on the server. */
-export function notRemote({ command, argv, host, configuration, fleet, by }: TypedCommand): RefusalAnswer {
+export function withoutHostOption(argv: readonly string[]): string[] {
   const own = argv.includes('--') ? argv.indexOf('--') : argv.length;
   const isHost = (word: string, at: number): boolean =>
     at < own && (/^--host=(?:ssh[:+]|.*@)/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
-  const words = argv.filter((word, at) => !isHost(word, at));
+  return argv.filter((word, at) => !isHost(word, at));
+}
+
+/** The refusal of a command that does not work through `--host`, with the line that runs it on the server. */
+export function notRemote({ command, argv, host, configuration, fleet, by }: TypedCommand): RefusalAnswer {
+  const words = withoutHostOption(argv);
   const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
   const there = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
   const ssh = shellLine(['ssh', '-t', ...destinationOf(host, configuration)]);

@@ -95,7 +95,7 @@ test('a serverâ€™s data is deleted without a backup only after that of its appâ€
     });
     await run(environment(['remove', 'shop', '--confirm', 'shop', '--with-parts', '--delete-state']));
     const removed = asked.flatMap(({ body }) => Object(body).target ?? []);
-    assert.deepEqual(removed, isDeleted ? ['shop', 'server'] : ['shop'], err.join(''));
+    assert.deepEqual(removed, isDeleted ? ['shop', 'server'] : [], err.join(''));
   }
 });
 

@@ -65,16 +65,39 @@ async function removeWithParts(
     return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, next('parts'));
   };
   const before = await context.client.removal(app, { deleteState: false });
-  let exit = await removeOne(context, app, { ...options, operationId, detach: false }, stopSiblings);
-  for (const { target, server } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
-    if (exit !== EXIT.done) break;
-    // The app's database was just offered a backup. A queue was not, nor the database of an app removed earlier.
+  const backups = new Map<string, boolean>();
+  for (const { target, server } of parts) {
+    // The app's database is offered a backup. A queue is not, nor the database of an app removed earlier.
     const named = parseServer(server);
     const isSettled = named !== null && before.ok && SERVERS[named.kind].store === before.value.server;
-    const backup = isSettled ? { backup: false } : backupTo !== undefined && { backup: true };
-    exit = await removeOne(context, target, { ...next(target), confirm: target, ...backup });
+    if (isSettled || backupTo !== undefined) backups.set(target, !isSettled);
+  }
+  // Every question is answered before anything changes.
+  const prepare = async (): Promise<number> => {
+    for (const { target } of options.deleteState && options.backup === undefined ? parts : []) {
+      const backup = backups.get(target) ?? (await wantsBackupOfPart(context, target));
+      if (backup === null) return undecided(context, target);
+      backups.set(target, backup);
+    }
+    return stopSiblings();
+  };
+  let exit = await removeOne(context, app, { ...options, operationId, detach: false }, prepare);
+  for (const { target } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
+    if (exit !== EXIT.done) break;
+    const backup = backups.get(target);
+    exit = await removeOne(context, target, {
+      ...next(target),
+      confirm: target,
+      ...(backup !== undefined && { backup }),
+    });
   }
   return exit;
+}
+
+/** A server has no preview while it holds a service's database, so a part without one counts as having data. */
+async function wantsBackupOfPart(context: Context, target: string): Promise<boolean | null> {
+  const removal = await context.client.removal(target, { deleteState: true });
+  return removal.ok ? wantsBackup(context, removal.value, {}) : askForBackup(context.environment, target, true);
 }
 
 /** `first` runs once everything is confirmed. */
@@ -141,6 +164,10 @@ async function wantsBackup(
     environment.err.write(`Deleting the state of ${target} without a backup, because --backup was not given.\n`);
     return false;
   }
+  return askForBackup(environment, target, deleteState);
+}
+
+async function askForBackup(environment: Environment, target: string, deleteState: boolean): Promise<boolean | null> {
   const answer = await environment.ask(`Back up ${target}’s state first? ${deleteState ? '[Y/n]' : '[y/N]'} `);
   if (answer === null) return null;
   return deleteState ? !/^no?$/i.test(answer.trim()) : /^y/i.test(answer.trim());

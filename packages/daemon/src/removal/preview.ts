@@ -11,7 +11,7 @@ import type { Drivers } from '../drivers.ts';
 import { generatedForData } from '../project-binding/template.ts';
 import { deletablePart, recordedPlan, recordedState } from './records.ts';
 import { whyServerStays } from './servers.ts';
-import { hostUnlessRemoved, whyNotDeletable } from './state.ts';
+import { hostUnlessRemoved, whyDataStays, whyNotDeletable } from './state.ts';
 
 /** Lists the state that a removal would delete, and everything it would leave. Refuses as the removal would. */
 export async function previewRemoval(
@@ -32,6 +32,8 @@ export async function previewRemoval(
   const kept = deletablePart(await recordedState(store, target), deleteState && isRestoredElsewhere);
   const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;
   if (why !== null) return refused(why);
+  const stays = deleteState && kept === null ? await whyDataStays(context, drivers, target) : null;
+  if (stays !== null) return refused(stays);
   const bound = fleet.last.fleet.bindings.get(target);
   const binding = bound?.binding;
   // A machine that never sealed the target is not asked; its owner may not have granted it.

@@ -1,8 +1,10 @@
+import { join } from 'node:path';
+import { CLAIM_FILE } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { fleetOn, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import { deletablePart, type RecordedState, recordedState } from './records.ts';
+import { deletablePart, isRemoved, type RecordedState, recordedState } from './records.ts';
 
 type StateHost = Pick<Host, 'lease' | 'upkeep' | 'link' | 'certificates' | 'backups'>;
 
@@ -51,6 +53,24 @@ export async function whyNotDeletable(
   }
   if (claim.kind === 'absent' || (claim.value.fleet === id && claim.value.target === target)) return null;
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);
+}
+
+/** A removal deletes the records that name a service's stores, so a second one cannot delete the data that it kept. */
+export async function whyDataStays(
+  { store, fleet }: DaemonContext,
+  drivers: StateDrivers,
+  target: string,
+): Promise<Refusal | null> {
+  const binding = fleet.last.fleet.bindings.get(target)?.binding;
+  if (binding?.state === undefined || !(await isRemoved(store, target))) return null;
+  const { node, state } = binding;
+  const upkeep = hostUnlessRemoved(drivers, node)?.upkeep;
+  // An agent refuses the question if its owner has not granted the service.
+  const found = await upkeep?.realPaths(target, [join(state.root, CLAIM_FILE)]).catch(() => null);
+  if (typeof found?.[0] !== 'string') return null;
+  const reason = `${target} was removed earlier, so Idunn no longer knows which data in ${state.root} to delete.`;
+  const remedy = `Run idunn up ${target}, or delete that directory on its server yourself. Then repeat this command.`;
+  return refusal('state-not-deletable', reason, { remedy });
 }
 
 /** Whether the stored secret with the URL of the state's server is gone. */
