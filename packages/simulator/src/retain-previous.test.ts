@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EngineApi } from '@idunn/authority';
-import { ok, StoreFault } from '@idunn/kernel';
+import { type Digest, ok, StoreFault } from '@idunn/kernel';
 import { moving } from './moving.ts';
 import { GATED, type Scenario } from './scenario.ts';
 import { Simulation } from './simulation.ts';
@@ -34,7 +34,7 @@ async function rollsBack(shape: TargetShape, faults: Partial<Scenario> = {}): Pr
       return Promise.resolve(ok({ plan, release }));
     });
     if (!subject.ok) return;
-    await engine.moves.retainPrevious('app', view.admitted.release, subject.value);
+    await engine.moves.retainPrevious('app', view.admitted.release as Digest, subject.value);
     if ((await engine.submit({ ...ROLLBACK, operationId: 'back' })).ok) points.to = simulation.points;
   }
   /** The operator repeats the command until a daemon has accepted it. */

@@ -7,7 +7,6 @@ import { whoAsks } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import { uploadRoute } from '../api/upload.ts';
 import { answerWithProgress } from '../api/with-progress.ts';
-import type { CopyDownOrder } from './work.ts';
 
 /** The work ends with the request. Commands that it has queued by then go on. */
 export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
@@ -28,7 +27,7 @@ export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: Kn
     const { scrubCopy } = await import('./between-fleets.ts');
     const { reason: _, ...order } = body;
     const end = { parts, target, by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
-    const scrubbed = await scrubCopy(end, order as CopyDownOrder);
+    const scrubbed = await scrubCopy(end, order);
     if (!scrubbed.ok) return scrubbed;
     void send(reply.type('application/octet-stream'), scrubbed);
     return null;

@@ -21,8 +21,9 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     // The request waits for this fetch, which a binding by hand with a remote origin is spared.
     const isSpared = /:\/\/|@/.test(origin) && bound?.document.text.includes('Written by') !== true;
     if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
-    // Production has run this recipe.
-    if (bound.binding.staging_of !== undefined) return null;
+    // Another environment has run this recipe, or a signer vouches for the commit.
+    const { staging_of: production, source } = bound.binding;
+    if (production !== undefined || source.selection === 'signed-authorization') return null;
     // On a restored server, only this shows that it has been live.
     if ((await readRecord(store, 'target', target))?.state !== undefined) return null;
     if (triedCommit !== undefined) tried.set(target, triedCommit);
