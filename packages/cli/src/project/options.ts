@@ -79,9 +79,6 @@ export const projectOptions = (): readonly Option[] => [
     new Option('--upgrade-database', 'dump PostgreSQL, and load it into its new major version'),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
   new Option('--machine <name>', 'run a new project or image on this machine').argParser(machineName).conflicts('at'),
-  new Option(
-    '--yes',
-    'ask nothing: commit a first recipe and its patch, take defaults, grant a machine’s powers',
-  ),
+  new Option('--yes', 'ask nothing: commit a first recipe and its patch, take defaults, grant a machine’s powers'),
   new Option(NAMED_AFTER_FOLDER).hideHelp(),
 ];
