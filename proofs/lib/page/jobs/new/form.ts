@@ -1,5 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { freePorts } from '../../../../../scripts/lib/fleet-files.mjs';
 import { commitAll, git } from '../../../../../scripts/lib/ghostlight-source.mjs';
 import { until } from '../../../../../tests/e2e/lib/until.ts';
 import type { Tab } from '../../browser.ts';
@@ -12,9 +13,24 @@ export const SLOW = { timeout: 240_000 };
 
 export type NewForm = ReturnType<typeof formOf>;
 
+/**
+ * By default a draft has the machine's first free port. If a test beside this one takes or frees that port, the draft
+ * changes, and the daemon refuses to deploy it.
+ */
+async function reservePort(page: Tab['page']): Promise<void> {
+  const field = page.locator('input[name="port"]');
+  if ((await field.inputValue()) !== '') return;
+  const { from } = await freePorts(0);
+  // The field is folded away, so it cannot be typed into.
+  await field.evaluate((input, value) => void Object.assign(input, { value }), String(from));
+}
+
 export function formOf(context: JobsContext, { page, complaints }: Tab) {
   const { fleet } = context;
-  const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click();
+  async function press(name: string): Promise<void> {
+    if (name === 'Continue') await reservePort(page);
+    await page.getByRole('button', { name, exact: true }).last().click();
+  }
   return {
     ...context,
     page,
