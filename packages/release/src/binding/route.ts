@@ -74,6 +74,7 @@ export const route = z.strictObject({
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),
   access_log: z.boolean().optional(),
+  compress: z.boolean().optional(),
   sleep_after: span('1s', '30d').optional(),
   hold_ms: durationMs(60_000).default(DEFAULT_HOLD_MS),
   hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),
