@@ -143,7 +143,7 @@ function trialMsIn(output: string): number {
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line) as Event);
-  assert.equal(events.at(-1)?.migration?.database?.untried, undefined, 'the deployment was not tried on a copy');
+  assert.equal(events.at(-1)?.migration?.database?.untried, undefined, 'the deployment was not rehearsed');
   const begin = events.findIndex(
     ({ step, wait }) => step === 'trial' || SENTENCES.wait.rehearsal.test(wait?.what ?? ''),
   );

@@ -72,7 +72,7 @@ test('a state on an agent’s machine is backed up and restored there, as far as
   assert.match(await fails('backup', 'ghostlight', '--to', disk), /agent-not-granted[^]*places = /);
 
   await write('undone');
-  assert.match(await fails('restore', 'ghostlight', '--from', file), /has not granted the power restore/);
+  assert.match(await fails('restore', 'ghostlight', '--from', file), /has not allowed the power restore/);
   assert.deepEqual(await ids(), ['kept', 'undone']);
   await grant(['ghostlight'], ['backups', 'restore'], [disk]);
   await succeeds('restore', 'ghostlight', '--from', file);
@@ -93,7 +93,7 @@ test('remove backs up a state on an agent’s machine before it deletes it, and 
   const { home, root, succeeds, fails, grant } = await ghostlightOnRaven(t);
   await succeeds('up', 'ghostlight');
   const remove = ['remove', 'ghostlight', '--confirm', 'ghostlight', '--delete-state'];
-  assert.match(await fails(...remove, '--backup'), /has not granted the power backups/);
+  assert.match(await fails(...remove, '--backup'), /has not allowed the power backups/);
 
   await grant(['ghostlight'], ['backups']);
   const backups = join(home, 'agent/backups/ghostlight');
@@ -180,7 +180,7 @@ test('the backups of an agent’s machine go off-site once its owner grants that
 
   await grant(['ghostlight'], ['backups', 'restore']);
   await setState('backup_schedule = "0 0 1 1 *"');
-  assert.match(await fails('offsite', 'backup'), /has not granted the power offsite/);
+  assert.match(await fails('offsite', 'backup'), /has not allowed the power offsite/);
   await grant(['ghostlight'], ['backups', 'restore', 'offsite']);
   await succeeds('offsite', 'backup');
 

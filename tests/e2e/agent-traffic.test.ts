@@ -56,7 +56,7 @@ test('an agent orders certificates by ACME, and serves those in files', { skip: 
   await addSite(fleet, 'blog', [SHOP], false);
   await raven.place('blog', (text) => text.replace('acme = true', `certificate = "${pem}"\nkey = "${pem}"`));
   await raven.grant(['blog'], ['route']);
-  assert.match(await fails('up', 'blog'), /has not granted \S+pair\.pem/);
+  assert.match(await fails('up', 'blog'), /has not allowed \S+pair\.pem/);
   await raven.grant(['blog'], ['route'], [dirname(pem)]);
   await succeeds('up', 'blog');
   assert.equal((await visit(fleet, SHOP, root)).body, 'blog');

@@ -170,7 +170,7 @@ test('backups and restores of real services', async (t) => {
     const { file: good } = await backUp(fleet, 'notes');
     const { code, outcome, counts } = await tried();
     assert.deepEqual([code, outcome, counts], [0, 'verified', { tables: 1, rows: 1, files: 1 }]);
-    assert.match((await fleet.idunn('status', 'notes')).out, /restore last tried .*: verified/);
+    assert.match((await fleet.idunn('status', 'notes')).out, /last test restore .*: verified/);
 
     // The digest does not cover the manifest.
     async function withRows(rows?: object): Promise<string> {

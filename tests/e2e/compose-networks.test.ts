@@ -78,7 +78,7 @@ test('a website in the machine’s network is routed, and tried on a copy beside
   await project.commit(inHostNetwork('echo two >> /www/index.html'));
   await project.must('up', 'site');
   await project.commit(inHostNetwork('echo broken >> /www/index.html; exit 7'));
-  assert.match((await project.idunn('up', 'site')).out, /on a copy failed: web exited with code 7/);
+  assert.match((await project.idunn('up', 'site')).out, /rehearsal of site failed: web exited with code 7/);
   for (const url of [await project.url(), 'http://127.0.0.1:8100'])
     assert.equal(await (await fetch(url)).text(), 'one\ntwo\n');
 });

@@ -47,6 +47,6 @@ test('C2: a copy has no route and writes no host path, and it shows that the old
 
   const { code, out, err } = await project.idunn('rollback', 'site');
   assert.notEqual(code, 0, err + out);
-  assert.match(err + out, /Trying site on a copy failed: site exited with code 1/);
+  assert.match(err + out, /The rehearsal of site failed: site exited with code 1/);
   assert.equal(await (await fetch(await project.url())).text(), '2\n');
 });

@@ -83,9 +83,9 @@ kind = "dockerfile"\nregistries = ["docker.io"]
 
   await t.test('a mount or a device must be among the places', async () => {
     await run('devices = ["/dev/zero"]');
-    assert.match(await said(3, 'up', 'echo'), /has not granted \/dev\/zero/);
+    assert.match(await said(3, 'up', 'echo'), /has not allowed \/dev\/zero/);
     await run(`mount = [{ source = "${shown}", destination = "/shown" }]`);
-    assert.match(await said(3, 'up', 'echo'), /has not granted \S+\/shown/);
+    assert.match(await said(3, 'up', 'echo'), /has not allowed \S+\/shown/);
     owner.places.push(shown);
     await grant('containers');
     await said(0, 'up', 'echo');

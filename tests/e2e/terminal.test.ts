@@ -44,7 +44,7 @@ test('a person at a terminal deploys without a name or a daemon, and reads stage
   await world.commit(2);
   await world.fault('fail');
   const failed = await typed(fleet, 'up');
-  assert.deepEqual(stagesIn(failed), ['✔ build', '✔ try on a copy', '✖ migrate', '✔ roll back'], failed);
+  assert.deepEqual(stagesIn(failed), ['✔ build', '✔ rehearsal', '✖ migrate', '✔ roll back'], failed);
   for (const words of ['inspect', 'doctor', 'release list']) {
     assert.doesNotMatch(await typed(fleet, words), INTERNAL, words);
   }
@@ -55,7 +55,7 @@ test('a person at a terminal deploys without a name or a daemon, and reads stage
   await world.fault(null);
   await fleet.commit({ NOTES: '' }, 'Keep notes\n\nWith a body.');
   const second = await typed(fleet, 'up');
-  assert.deepEqual(stagesIn(second), ['✔ build', '✔ try on a copy', '✔ migrate', '✔ start', '✔ switch'], second);
+  assert.deepEqual(stagesIn(second), ['✔ build', '✔ rehearsal', '✔ migrate', '✔ start', '✔ switch'], second);
   assert.doesNotMatch(second, /what to do/);
   assert.match(
     await typed(fleet, 'status'),

@@ -60,7 +60,7 @@ test('a host without pids deploys, and status and verify name its instance', asy
   const { checks } = verified.value;
   assert.equal(
     checks.find(({ check }) => check === 'process')?.detail,
-    `${admitted?.instance}, the one that was admitted`,
+    `${admitted?.instance}, the one that went live`,
   );
   // The simulator records no argv and signs no receipt, with or without pids.
   assert.deepEqual(

@@ -41,7 +41,7 @@ test('the printed command grants what one project lacks, and keeps the comments'
   assert.ok((await allow(file, [...words, 'targets=constructor'])).ok);
   assert.equal(whyNot(file, 'shop', grants), null);
   assert.equal(whyNot(file, undefined, grants), null);
-  assert.match(whyNot(file, 'constructor', grants)?.reason ?? '', /not granted privileged, host-path:/);
+  assert.match(whyNot(file, 'constructor', grants)?.reason ?? '', /not allowed privileged, host-path:/);
   assert.deepEqual(readFileSync(file, 'utf8').match(/^#.*/gm), EXAMPLE.match(/^#.*/gm));
 });
 

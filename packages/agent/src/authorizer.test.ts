@@ -88,7 +88,7 @@ test('each program of the machine must be named, wherever the plan has it', asyn
     { ...start, method: 'workload.mint', health: probed },
     { method: 'release.seal', target, plan: { ...plan, runners: { build } } },
   ]) {
-    assert.match((await authorize(call))?.reason ?? '', /has not granted \/opt\/other\.$/);
+    assert.match((await authorize(call))?.reason ?? '', /has not allowed \/opt\/other\.$/);
   }
 });
 
@@ -105,7 +105,7 @@ test('the source of a database’s URL needs a grant in a lease call, and an old
   const program = { ...launch.program, origin: 'host', path: '/opt/other' } as const;
   const incumbent = { ...plan, launch: { ...launch, program } };
   const why = await authorize({ ...start, method: 'migration.rehearse', plan, incumbent });
-  assert.match(why?.reason ?? '', /has not granted \/opt\/other\.$/);
+  assert.match(why?.reason ?? '', /has not allowed \/opt\/other\.$/);
 });
 
 test('a manager needs its power, and a place for each mount, device and store', async (t) => {
@@ -115,7 +115,7 @@ test('a manager needs its power, and a place for each mount, device and store', 
   const container = { driver: 'container', network: 'none', scratch: [], stores, ...reaches } as const;
   const systemd = { driver: 'systemd', namespace: null, dynamicUser: true, relaxed: [], ...reaches } as const;
   const lacks = async (manager: typeof container | typeof systemd) =>
-    (await authorize({ ...start, launch: { ...launch, manager } }))?.reason.split('granted ')[1];
+    (await authorize({ ...start, launch: { ...launch, manager } }))?.reason.split('allowed ')[1];
   assert.equal(await lacks(container), 'the power containers, /srv/other, /srv/shown, /dev/kvm.');
   assert.equal(await lacks(systemd), 'the power systemd, /srv/shown, /dev/kvm.');
   write(ALL[0] ?? '', `places = ["/srv", "/dev/kvm", "${SECRET}"]`, 'powers = ["systemd"]', ...NODE);

@@ -244,7 +244,7 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
   };
 }
 
-/** The agent does not even connect to a process manager that agent.toml has not granted. */
+/** The agent does not even connect to a process manager that agent.toml has not allowed. */
 const ifGranted =
   (home: AgentHome, machine: string, tryDriver: LinuxDrivers['tryDriver']): LinuxDrivers['tryDriver'] =>
   async (driver) => {

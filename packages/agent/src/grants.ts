@@ -166,7 +166,7 @@ export class Grants {
       ...grants,
     ];
     if (lacking.length === 0) return null;
-    const reason = `The owner of ${machine} has not granted ${lacking.join(', ')}.`;
+    const reason = `The owner of ${machine} has not allowed ${lacking.join(', ')}.`;
     if (needs.powers?.includes('compose') === true && programs.length === 0) {
       const allowance = { targets, powers, places: paths.map(realOf), grants: { [project]: grants } };
       return refusal('agent-not-granted', reason, { remedy: this.#howToAllow(machine, allowance) });

@@ -108,7 +108,7 @@ export class Attendant {
       return refused(refusal('attended-unknown', `Activation ${activation} is not attended.`));
     }
     if (prober.grant(epoch) === 'outdated') {
-      return refused(refusal('attended-epoch-outdated', `Epoch ${epoch} is lower than ${activation} holds already.`));
+      return refused(refusal('attended-epoch-outdated', `Lease ${epoch} is older than that of ${activation}.`));
     }
     const kept = await this.#file.keep();
     return kept.ok ? ok('granted') : kept;

@@ -68,7 +68,7 @@ function pauseRows({
 }: NonNullable<TransactionAnswer['migration']>): [string, string][] {
   if (overlap) return [['pause', 'none for the start: the old version serves until the new one is healthy']];
   if (database?.unshared === undefined) return [];
-  const length = expectedGapMs === null ? 'as long as the start' : `about ${duration(expectedGapMs)} by the trial`;
+  const length = expectedGapMs === null ? 'as long as the start' : `about ${duration(expectedGapMs)} by the rehearsal`;
   return [['pause', `${length}, because ${database.unshared}`]];
 }
 

@@ -211,6 +211,7 @@ export const roomText = (room: { readonly freeMemoryBytes: number; readonly free
 export { looksSecret, SECRET_VALUE } from '@idunn/schemas/variable-names';
 export { errorLineOf, outputIn, withoutOutput } from './error-line.ts';
 export { incidentTitle } from './incident-title.ts';
+export { hasInternalTerm, shownCode, shownStep } from './internal-terms.ts';
 export { plainChecks } from './plain-checks.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';
 
@@ -221,6 +222,8 @@ export const remedyFor = (subject: string, remedy: string): string =>
 /** Says “the app” for a launch that exited or is awaited. The id of an unknown writer stays: `takeover` asks for it. */
 export const withoutLaunchIds = (text: string): string =>
   text
+    // Earlier releases stored this wait with the lease's number.
+    .replaceAll(/(?<=to be active) under epoch \d+/g, '')
     .replaceAll(/(?<=\b[Tt]he )process (?:of )?act-[0-9a-f]{8,}/g, 'app')
     .replaceAll(/act-[0-9a-f]{8,}(?= (?:to|has said|has stopped|failed)\b)/g, 'the app');
 

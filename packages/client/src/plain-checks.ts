@@ -6,7 +6,6 @@ const INTERNAL: ReadonlySet<string> = new Set(
 );
 
 const PLAIN: Readonly<Record<string, string>> = {
-  rehearsals: 'try on a copy',
   attendant: 'health checker',
   'disk of state': 'disk of records',
   'disk of releases': 'disk of builds',

@@ -20,7 +20,7 @@ export const SENTENCES = {
     active: /^act-\S+ to be active(?: under epoch \d+)?$/,
     acknowledgement: /^the observer’s acknowledgement$/,
     receipt: /^the observer’s Ready receipt$/,
-    observerStart: /^the observer: it is not admitted yet$/,
+    observerStart: /^the observer: it is not (?:running|admitted) yet$/,
     rolloutStage: / stage \d+/,
   },
   /** `remedy` of a wait that needs no operator action. */

@@ -277,7 +277,7 @@ test('dependents are built, and begin nothing that changes the graph before the 
   await simulation.pass(30_000);
   const waiting = await simulation.ask((engine) => engine.target('app'));
   assert.equal(waiting?.transaction?.phase, 'sealed');
-  assert.equal(waiting?.transaction?.waitingOn?.what, 'the observer: it is not admitted yet');
+  assert.equal(waiting?.transaction?.waitingOn?.what, 'the observer: it is not running yet');
   assert.equal(simulation.world.projections.size, 0);
   await deploy(simulation, up('first', refOf('good', 1), 'other'));
   assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');

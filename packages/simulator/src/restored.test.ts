@@ -37,7 +37,7 @@ test('I1, I4: what older records think admitted lives still, and its lease names
     assert.deepEqual([atMs, violations], [atMs, []]);
     const [first] = world.processes.values();
     if (first === undefined || !first.alive || world.named('app')?.activation === first.id) continue;
-    assert.match(JSON.stringify(simulation.engine?.incidents()), /runs as admitted, and the lease row names act-/);
+    assert.match(JSON.stringify(simulation.engine?.incidents()), /is live, and the lease row names act-/);
     // Rows that cannot be read for a while say nothing else (I10): the incident stays open all the time.
     const unreadable = [{ what: 'lease' as const, target: 'app', fromMs: 4_000, untilMs: 12_000 }];
     const blind = await new Simulation({ ...slow, restored: { takenAtMs: 150, atMs }, unreadable }).run();

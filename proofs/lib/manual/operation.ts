@@ -150,7 +150,7 @@ export const several: Chapter = [
     begins: 'idunn release list',
     before: `idunn release list web | awk 'NR == 2 { print $1 }' > /tmp/build`,
     fill: { '9f02c4': '$(cat /tmp/build)' },
-    shows: /goes on serving web[^]*is revoked\. It has no route[^]*is admitted/,
+    shows: /goes on serving web[^]*is revoked\. It has no route[^]*is (?:admitted|allowed)/,
     after: 'idunn up web',
   },
   {

@@ -7,6 +7,7 @@ import type { Fleet, Scope } from '../../../tests/e2e/lib/fleet.ts';
 import type { Shop } from '../../../tests/e2e/lib/shop.ts';
 import { axe, type Tab } from './browser.ts';
 import { targetsOf } from './demo.ts';
+import { internalTermsOn } from './internal-terms.ts';
 
 /** Each view, with a text that it shows only once it has the daemon's answers. */
 export const VIEWS = {
@@ -53,11 +54,12 @@ const PHONE = { width: 390, height: 844 };
 
 export type AxeReport = Record<string, Awaited<ReturnType<typeof axe>>>;
 
-/** Runs axe on what the page shows, in both themes. With a directory it also takes screenshots. */
+/** Runs axe in both themes, and looks for the engine's terms. With a directory it also takes screenshots. */
 export async function inspect(page: Page, name: string, report: AxeReport, directory?: string): Promise<void> {
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme });
-    report[`${name}-${colorScheme}`] = await axe(page);
+    const { passes, violations } = await axe(page);
+    report[`${name}-${colorScheme}`] = { passes, violations: [...violations, ...(await internalTermsOn(page))] };
     if (directory === undefined) continue;
     const wide = page.viewportSize() ?? PHONE;
     await page.screenshot({ path: join(directory, `${name}-${colorScheme}.png`), fullPage: name === 'fleet' });

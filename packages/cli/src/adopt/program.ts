@@ -6,12 +6,12 @@ import type { Finish } from '../program/options.ts';
 function unitName(text: string): string {
   const isOtherKind = /\.(?:socket|timer|target|mount|path|slice|scope)$/.test(text);
   if (/^\w[\w:.@\\-]{0,240}$/.test(text) && !isOtherKind) return text;
-  throw new InvalidArgumentError('Expected the name of a systemd service, such as notes or notes.service.');
+  throw new InvalidArgumentError('Give the name of a systemd service, such as notes or notes.service.');
 }
 
 function originals(text: string, before: readonly (readonly [string, string])[] = []): typeof before {
   const [, id, path] = /^([a-z0-9][a-z0-9-]{0,62})=(.+)$/s.exec(text) ?? [];
-  if (id === undefined || path === undefined) throw new InvalidArgumentError('Expected ID=PATH.');
+  if (id === undefined || path === undefined) throw new InvalidArgumentError('Give ID=PATH.');
   return [...before, [id, path]];
 }
 

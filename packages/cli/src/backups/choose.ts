@@ -75,7 +75,7 @@ export async function checkLiveFits(
   const live = admitted ? codeVersionOf(admitted) : undefined;
   if (live === undefined || live === backup.revision) return answered(backup);
   const say = (text: string): void => void (json || printLines(environment.err, [text]));
-  say(`Commit ${short(live)} serves now. Trying it on a copy of the backup…`);
+  say(`Commit ${short(live)} serves now. Running a test restore with it…`);
   const tried = await client.tryBackup({ target, file: backup.path });
   const own =
     commitOfVersion(backup.revision) === admitted?.revision

@@ -58,7 +58,7 @@ export function backupCommands(idunn: Command, environment: Environment, finish:
       ]),
     )
     .addOption(
-      new Option('--try [file]', 'load a backup (default: the newest) into a throwaway store, and start the app on it')
+      new Option('--try [file]', 'test restore: start the app on a throwaway copy of a backup (default: the newest)')
         .argParser(backupPath)
         .conflicts(['to', 'list', 'verify', 'reason']),
     )

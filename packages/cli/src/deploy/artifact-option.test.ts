@@ -11,7 +11,7 @@ test('--artifact names a path, a URL with its digest, or an upload by its digest
   const url = 'https://localhost/a.tgz?v=1';
   assert.deepEqual(artifactWords(`app=${url}#sha256=${HEX.toUpperCase()}`), [{ id: 'app', sha256, url }]);
   for (const word of ['dist', 'app=', `app=${url}`, `app=${url}#sha256=`, `app=https://a:b@localhost/#sha256=${HEX}`]) {
-    assert.throws(() => artifactWords(word), /^CommanderError|Expected/, word);
+    assert.throws(() => artifactWords(word), /^CommanderError|Give/, word);
   }
   assert.throws(() => artifactWords('app=b', artifactWords('app=a')), /given twice/);
 });

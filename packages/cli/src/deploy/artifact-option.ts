@@ -12,7 +12,7 @@ export type ArtifactWord = { readonly id: string } & (
 export function artifactWords(text: string, before: readonly ArtifactWord[] = []): readonly ArtifactWord[] {
   const [, id, from] = /^([a-z0-9][a-z0-9-]{0,62})=(.+)$/s.exec(text) ?? [];
   if (id === undefined || from === undefined) {
-    throw new InvalidArgumentError('Expected ID=FILE, ID=DIRECTORY or ID=URL#sha256=DIGEST, with an id of the recipe.');
+    throw new InvalidArgumentError('Give ID=FILE, ID=DIRECTORY or ID=URL#sha256=DIGEST, with an id of the recipe.');
   }
   if (before.some((one) => one.id === id)) throw new InvalidArgumentError(`The artifact ${id} is given twice.`);
   if (/^sha256:[0-9a-f]{64}$/.test(from)) return [...before, { id, sha256: `sha256:${from.slice(-64)}`, url: null }];
@@ -20,7 +20,7 @@ export function artifactWords(text: string, before: readonly ArtifactWord[] = []
   const [, url, digits] = /^(https:\/\/[^#\s]{1,2000})#sha256=(?:sha256:)?([0-9a-f]{64})$/i.exec(from) ?? [];
   const parsed = URL.parse(url ?? '');
   if (url === undefined || digits === undefined || parsed?.username !== '' || parsed.password !== '') {
-    throw new InvalidArgumentError('Expected an https URL without a login, then #sha256= and 64 hexadecimal digits.');
+    throw new InvalidArgumentError('Give an https URL without a login, then #sha256= and 64 hexadecimal digits.');
   }
   return [...before, { id, sha256: `sha256:${digits.toLowerCase()}`, url }];
 }

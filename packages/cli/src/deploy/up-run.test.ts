@@ -62,7 +62,7 @@ test('F2: a queued command says whose command is ahead, and how to withdraw it',
   const ahead = [{ transaction: 'tx-0', actor: 'login:ada', phase: 'sealed' }];
   const { environment, err } = await stage(t, { ...deploying(outcome()), 'POST /v1/commands': { ...RECEIPT, ahead } });
   await run(environment(['down', 'ghostlight']));
-  assert.match(err.join(''), /^Queued behind tx-0 of login:ada, in sealed\.\n.*idunn cancel/);
+  assert.match(err.join(''), /^Queued behind tx-0 of login:ada\.\n.*idunn cancel/);
 });
 
 test('up in plain lines ends with one sentence that says what is admitted', async (t) => {
@@ -248,13 +248,13 @@ test('a phase that turned back is not shown as reached', async (t) => {
   assert.equal(await run(environment(['up', 'ghostlight'])), 5);
   const text = out.join('');
   assert.match(text, /✔ planned.*\n.*✖ sealed +148 ms\n.*✖ aborting/);
-  assert.match(text, /nothing of \S+ is admitted/, 'there was no incumbent that could be left alone');
+  assert.match(text, /nothing of \S+ is live/, 'there was no incumbent that could be left alone');
 });
 
 test('F18: a first deployment that went back is not said to serve anything', async (t) => {
   const { environment, out } = await stage(t, deploying(outcome({ outcome: 'rolled-back', incarnation: null })));
   assert.equal(await run(environment(['up', 'ghostlight'])), 6);
-  assert.match(out.join(''), /rolled-back: nothing of ghostlight is admitted/);
+  assert.match(out.join(''), /rolled-back: nothing of ghostlight is live/);
 });
 
 test('between two phases the live view goes on showing the one before, never that it is queued', async (t) => {

@@ -50,7 +50,7 @@ export function renderFleetRestore(restore: FleetRestore, style: Style): string[
 }
 
 const RESUMES = [
-  'The fleet’s releases are here, so its daemon goes on with what the backup has admitted: idunn daemon --detach.',
+  'The fleet’s releases are here, so its daemon goes on with what was live in the backup: idunn daemon --detach.',
   'A service with state that was deployed or restarted since keeps serving, under an incident, until idunn takeover.',
   'One without state may go back to the backup’s release. An incident then names the newer processes, which run on.',
   'If this machine is a copy of another, stop the services there first: each would write to its own data.',

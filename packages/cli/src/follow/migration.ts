@@ -11,9 +11,9 @@ function changeOf({ kind, from, to, releaseCommand }: Migration): string {
 }
 
 function projectText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
-  const tried = `tried on a copy, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
+  const tried = `rehearsed, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
   const snapshot = backup === null ? [] : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
-  return [database?.untried === undefined ? tried : 'not tried on a copy', ...snapshot].join(', ');
+  return [database?.untried === undefined ? tried : 'not rehearsed', ...snapshot].join(', ');
 }
 
 /** What stands before `migrationText`. A Compose project has no migration that Idunn knows of. */

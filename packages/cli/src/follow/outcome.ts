@@ -71,8 +71,8 @@ function headline(event: OutcomeEvent, style: Style): string {
   const target = style.bold(event.target);
   const build = event.revision === null ? '' : ` at ${short(event.revision)}`;
   const took = duration(event.durationMs);
-  const good =
-    failedRequests(event) > 0 ? style.note(`! ${event.outcome}:`) : style.good(`${signs.yes} ${event.outcome}:`);
+  const word = style.isBrief && event.outcome === 'admitted' ? 'live' : event.outcome;
+  const good = failedRequests(event) > 0 ? style.note(`! ${word}:`) : style.good(`${signs.yes} ${word}:`);
   const bad = style.bad(`${signs.no} ${event.outcome}:`);
   switch (event.outcome) {
     case 'admitted':
@@ -80,7 +80,7 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'restored':
       return `${good} ${target}${build} serves again${named(event)} after ${took}.`;
     case 'unchanged':
-      return `${good} ${target}${build} was admitted already${named(event)}; nothing was done.`;
+      return `${good} ${target}${build} was live already${named(event)}; nothing was done.`;
     case 'done':
       return (
         `${good} the state of ${target} is taken over; a waiting deployment or idunn up ${event.target} can now ` +
@@ -92,11 +92,11 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'cancelled':
     case 'expired':
       return event.incarnation === null
-        ? `${bad} nothing of ${target} is admitted, as before (${took}).`
+        ? `${bad} nothing of ${target} is live, as before (${took}).`
         : `${bad} ${target} keeps its earlier build (${took}).`;
     case 'rolled-back':
       if (event.incarnation === null)
-        return `${bad} nothing of ${target} is admitted, as before (${took}; ${measures(event)}).`;
+        return `${bad} nothing of ${target} is live, as before (${took}; ${measures(event)}).`;
       return `${bad} ${target} serves its earlier incarnation again (${took}; ${measures(event)}).`;
     case 'operator-required':
       return `${bad} ${target} can neither finish nor roll back (${took}).`;

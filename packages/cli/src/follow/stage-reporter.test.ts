@@ -65,7 +65,7 @@ test('a deployment shows the stages that happen, each with its time, and no phas
   tell({ event: 'progress', step: 'install', text: '10 %\r\u001b[32madded 9 packages\u001b[0m' });
   assert.match(after(12), /^Deploying shop\n {2}. build +12 s\n {4}install: added 9 packages$/);
   wait('the rehearsal of the release command on a copy of the state');
-  assert.match(after(2), /try on a copy +2 s\n {4}migrating a copy of the data[^\n]*$/);
+  assert.match(after(2), /rehearsal +2 s\n {4}migrating a copy of the data[^\n]*$/);
   wait('slow requests to finish, while the old version keeps serving');
   after(4);
   phase('expected-published', 'the release command: expected gap 2950 ms; expected pause 3 s; requests wait meanwhile');
@@ -79,7 +79,7 @@ test('a deployment shows the stages that happen, each with its time, and no phas
   assert.deepEqual(after().split('\n'), [
     'Deploying shop',
     '  ✔ build           12.0 s',
-    '  ✔ try on a copy   2.0 s',
+    '  ✔ rehearsal       2.0 s',
     '  ✔ slow requests   4.0 s',
     '    expected pause 3 s; requests wait meanwhile',
     '  ✔ migrate         1.0 s',

@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { isNotable, type PassedStage, passedStages, STAGE_WIDTH } from '@idunn/client/steps';
+import { shownStep } from '@idunn/client/words';
 import type { Environment } from '../edge/environment.ts';
 import { abridged, plural, span, stageText } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -85,7 +86,7 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   const step = isClearing || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
   // A project's trial says itself what it does, and it need not migrate anything.
-  const isTold = stageHistory.trial !== undefined && stage?.name === 'try on a copy';
+  const isTold = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
   const below = [
     ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
     ...(isWindowWait(wait) || isTold || lost !== null ? [] : waitLines(wait, nowMs, style)),
@@ -103,5 +104,5 @@ export function stepText({ step, text }: { readonly step: string; readonly text:
       .trim()
       .split(/[\r\n]/)
       .at(-1) ?? '';
-  return printable(abridged(`${step}: ${last.replaceAll(/\s+/g, ' ')}`));
+  return printable(abridged(`${shownStep(step)}: ${last.replaceAll(/\s+/g, ' ')}`));
 }

@@ -61,7 +61,7 @@ export async function run(
  */
 function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
   if (repeated || ahead.length === 0) return '';
-  const lines = ahead.map(({ transaction, actor, phase }) => `Queued behind ${transaction} of ${actor}, in ${phase}.`);
+  const lines = ahead.map(({ transaction, actor }) => `Queued behind ${transaction} of ${actor}.`);
   const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
   return `${[...lines, next].map(printable).join('\n')}\n`;
 }

@@ -181,7 +181,7 @@ test('a terminal gets plain words, and a script the names of the JSON', async (t
     [
       'service|who|what',
       'notes|ada|Deployed c0ffee1 Add tags',
-      'tried on a copy with 40 real requests; at the switch 14 waited, none failed',
+      'rehearsed with 40 real requests; at the switch 14 waited, none failed',
       'hotfix',
       'notes|Idunn|Restarted',
       'the process exited',

@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { collect, hostNames, portNumber, urlPath } from '../program/arguments.ts';
 
 const absolutePaths = (text: string, before?: readonly string[]): readonly string[] => {
-  if (!/^(?:\/[^/:]+)+$/.test(text)) throw new InvalidArgumentError('Expected a path in the container, such as /data.');
+  if (!/^(?:\/[^/:]+)+$/.test(text)) throw new InvalidArgumentError('Give a path in the container, such as /data.');
   return collect(text, before);
 };
 

@@ -68,7 +68,7 @@ export function initCommands(idunn: Command, environment: Environment, finish: F
   );
   idunn
     .command('try')
-    .description('build and start the app on throwaway data, and print one patch for what it needs')
+    .description('trial: build and start the app on empty data, and print one patch for what it needs')
     .option('--repository <directory>', 'the program’s directory in its Git work tree (default: this directory)')
     .option('--apply', 'write the patch, with its grants in the binding, without asking')
     .addOption(new Option('--for-up').hideHelp())

@@ -12,13 +12,13 @@ For failover, see idunn region. To command a server from a laptop, use --host.`;
 function serverOrName(text: string): SshHost | string {
   const server = /[@:.]/.test(text) ? hostOf(text) : machineName(text);
   if (server !== null) return server;
-  throw new InvalidArgumentError('Expected USER@SERVER, ssh://[USER@]SERVER[:PORT], or a name of a-z, 0-9 and -.');
+  throw new InvalidArgumentError('Give USER@SERVER, ssh://[USER@]SERVER[:PORT], or a name of a-z, 0-9 and -.');
 }
 
 function daemonAddress(text: string): ConnectMachineRequest['address'] {
   const [, name, host = name, port] = /^(?:([\w.-]+)|\[([\da-f:.]+)\])(?::(\d+))?$/i.exec(text) ?? [];
   if (host === undefined || !URL.canParse(`wss://${text}`))
-    throw new InvalidArgumentError('Expected HOST or HOST:PORT, with an IPv6 address in brackets.');
+    throw new InvalidArgumentError('Give HOST or HOST:PORT, with an IPv6 address in brackets.');
   return { host, ...(port !== undefined && { port: portNumber(port) }) };
 }
 

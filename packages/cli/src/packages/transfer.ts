@@ -30,7 +30,7 @@ export async function pullRelease(environment: Environment, name: string, option
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   return show(opened.value, follow(opened.value, { action: 'pull', name }), (done) => [
     ...render('Pulled', 'fetched', done),
-    'Nothing is admitted, and no signature is checked yet. Name the package in a binding and run idunn up.',
+    'Nothing is deployed, and no signature is checked yet. Name the package in a binding and run idunn up.',
   ]);
 }
 

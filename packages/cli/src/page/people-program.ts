@@ -7,7 +7,7 @@ import type { PeopleVerb } from './people.ts';
 function roleName(text: string): string {
   const role = text.trim().toLowerCase();
   if (['viewer', 'developer', 'admin'].includes(role)) return role;
-  throw new InvalidArgumentError('Expected viewer, developer or admin.');
+  throw new InvalidArgumentError('Give viewer, developer or admin.');
 }
 
 const serviceNames = (text: string, before: readonly string[] = []): readonly string[] => [

@@ -12,12 +12,12 @@ function roles(text: string, before: readonly string[] = []): readonly string[] 
   if (named.every((role) => /^(?:view|operate|steward:[a-z0-9][a-z0-9-]{0,62})$/.test(role))) {
     return [...before, ...named];
   }
-  throw new InvalidArgumentError('Expected view, operate or steward:SERVICE.');
+  throw new InvalidArgumentError('Give view, operate or steward:SERVICE.');
 }
 
 function personName(text: string): string {
   if (/^[\p{L}\p{M}\p{N}._@+' -]{1,64}$/u.test(text)) return text;
-  throw new InvalidArgumentError('Expected a name or an e-mail address of up to 64 characters.');
+  throw new InvalidArgumentError('Give a name or an e-mail address of up to 64 characters.');
 }
 
 function sessionEnd(text: string, nowMs: number): string {
@@ -29,7 +29,7 @@ function sessionEnd(text: string, nowMs: number): string {
 function listenAddress(text: string): DashboardDomainRequest['listen'] {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
   if (isIP(host) !== 0) return { host, port: portNumber(port) };
-  throw new InvalidArgumentError('Expected an IP address and a port, such as 0.0.0.0:443.');
+  throw new InvalidArgumentError('Give an IP address and a port, such as 0.0.0.0:443.');
 }
 
 export function pageCommands(idunn: Command, environment: Environment, finish: Finish): void {

@@ -26,53 +26,49 @@ export const regionName = matching(NAME, 'A region’s name has up to 63 charact
 export const slotName = matching(NAME, 'A slot name has up to 63 characters: a-z, 0-9 and -.');
 export const subjectName = matching(
   /^(?:profile:)?[a-z0-9][a-z0-9-]{0,62}$/,
-  'Expected a service or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
+  'Give a service or profile:NAME; a name has up to 63 characters: a-z, 0-9 and -.',
 );
 export const targetOrBatch = (text: string): string => (text.startsWith('batch:') ? text : targetName(text));
 /** What a takeover sets aside: an owner or an activation. */
 export const standingName = matching(
   /^(?:act-[\u0021-\u007e]{1,251}|[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9-]{0,62})$/,
-  'Expected FLEET/TARGET or an activation (act-…), as idunn up printed it.',
+  'Give FLEET/TARGET or an activation (act-…), as idunn up printed it.',
 );
 export const operationName = matching(
   /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
-  'Expected up to 128 characters: A-Z, a-z, 0-9, dot, underscore, colon and -.',
+  'Give up to 128 characters: A-Z, a-z, 0-9, dot, underscore, colon and -.',
 );
 export const reasonText = (text: string): string => {
   const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
-  if (line === '' || line.length > 500) throw new InvalidArgumentError('Expected a reason of 1 to 500 characters.');
+  if (line === '' || line.length > 500) throw new InvalidArgumentError('Give a reason of 1 to 500 characters.');
   return line;
 };
 /** The daemon opens this path. An empty argument is usually an unset shell variable. */
-export const backupPath = matching(
-  /^(?!-?$)/,
-  'Expected a path: a backup does not pass through standard input or output.',
-);
-export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Expected a path that begins with a slash.');
+export const backupPath = matching(/^(?!-?$)/, 'Give a path: a backup does not pass through standard input or output.');
+export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Give a path that begins with a slash.');
 const pathPrefix = matching(
   /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/,
-  'Expected a path such as /api, of letters, digits and -._~, without a last slash.',
+  'Give a path such as /api, of letters, digits and -._~, without a last slash.',
 );
 export const pathPrefixes = (text: string, before: readonly string[] = []): readonly string[] => [
   ...new Set([...before, pathPrefix(text)]),
 ];
-export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Expected a full Git commit id.');
+export const commitName = matching(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'Give a full Git commit id.');
 /** A retained release, by the first digits of one of its ids. */
 export const retainedName = (text: string): string =>
   matching(
     /^(?:(?:[a-z0-9-]{1,63}@)?sha256:|tx-)?[0-9a-f]{4,64}$/,
-    'Expected at least 4 digits of a build, commit or release from idunn release list.',
+    'Give at least 4 digits of a build, commit or release from idunn release list.',
   )(text.toLowerCase());
 export const buildName = (text: string): string =>
   matching(
     /^(?:sha256:)?[0-9a-f]{4,64}$/,
-    'Expected at least 4 digits of a build from idunn release list.',
+    'Give at least 4 digits of a build from idunn release list.',
   )(text.toLowerCase());
-export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Expected sha256: and 64 hexadecimal digits.');
+export const digestName = matching(/^sha256:[0-9a-f]{64}$/, 'Give sha256: and 64 hexadecimal digits.');
 
 export const momentName = (text: string): string => {
-  if (!isMoment(text))
-    throw new InvalidArgumentError('Expected a duration (7d, 12h, 30m) or a date such as 2027-01-31.');
+  if (!isMoment(text)) throw new InvalidArgumentError('Give a duration (7d, 12h, 30m) or a date such as 2027-01-31.');
   return text;
 };
 
@@ -84,21 +80,18 @@ const wholeNumberWithin =
     return value;
   };
 
-export const wholeNumber = wholeNumberWithin(Number.POSITIVE_INFINITY, 'Expected a whole number above 0.');
-export const wholeNumberTo = (most: number) => wholeNumberWithin(most, `Expected a whole number from 1 to ${most}.`);
-export const replicaCount = wholeNumberWithin(
-  1_000,
-  'Expected a number of replicas from 1 on; idunn down stops them all.',
-);
+export const wholeNumber = wholeNumberWithin(Number.POSITIVE_INFINITY, 'Give a whole number above 0.');
+export const wholeNumberTo = (most: number) => wholeNumberWithin(most, `Give a whole number from 1 to ${most}.`);
+export const replicaCount = wholeNumberWithin(1_000, 'Give a number of replicas from 1 on; idunn down stops them all.');
 export const replicaCountOrNone = (text: string): number =>
-  text === '0' ? 0 : wholeNumberWithin(1_000, 'Expected a number of replicas from 0 to 1000.')(text);
+  text === '0' ? 0 : wholeNumberWithin(1_000, 'Give a number of replicas from 0 to 1000.')(text);
 export const portNumber = wholeNumberTo(65_535);
 
 /** Repeat the option to name several stores. */
 export const stores = (text: string, before: readonly Store[] = []): readonly Store[] => {
   const store = storeOf(text);
   if (store === null)
-    throw new InvalidArgumentError('Expected [ID=]sqlite:FILE or [ID=]files:DIRECTORY, inside the state’s directory.');
+    throw new InvalidArgumentError('Give [ID=]sqlite:FILE or [ID=]files:DIRECTORY, inside the state’s directory.');
   if (before.some(({ id }) => id === store.id)) {
     throw new InvalidArgumentError('Each store needs an id of its own: ID=sqlite:FILE or ID=files:DIRECTORY.');
   }
@@ -112,7 +105,7 @@ export function hostName(text: string): string {
   const name = /[/:?#@\\]/.test(text) ? '' : domainToASCII(text).replace(/\.$/, '');
   return matching(
     /^(?=.{1,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/,
-    'Expected a host name such as shop.example.org.',
+    'Give a host name such as shop.example.org.',
   )(name);
 }
 
@@ -131,7 +124,7 @@ export const regularExpression = (text: string): RegExp => {
   try {
     return new RegExp(text);
   } catch (error) {
-    throw new InvalidArgumentError(`${error instanceof Error ? error.message : 'Expected a regular expression'}.`);
+    throw new InvalidArgumentError(`${error instanceof Error ? error.message : 'Give a regular expression'}.`);
   }
 };
 

@@ -7,7 +7,7 @@ export interface PreconditionOptions {
 
 function version(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('Expected a whole number from 0 on, as idunn status --json shows it.');
+  throw new InvalidArgumentError('Give a whole number from 0 on, as idunn status --json shows it.');
 }
 
 /** Adds `--if-generation` and `--if-state`. The command must send `expectOf(options)` with its request. */

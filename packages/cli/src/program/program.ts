@@ -83,7 +83,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   const upCommand = withCommandOptions(
     idunn
       .command('up')
-      .description('deploy: build, try on a copy, migrate, start, switch')
+      .description('deploy: build, rehearse, migrate, start, switch')
       .argument('<service-or-profile>', 'a service, or profile:NAME; missing dependencies come first', subjectName)
       .addArgument(more)
       .option('--ref <ref>', 'a commit that the binding’s ref contains, or that ref itself')

@@ -49,18 +49,18 @@ export const SETTINGS = [
 
 function website(text: string): string {
   if (/^[A-Za-z0-9][\w.-]*(?::[1-9]\d{0,4})?$/.test(text)) return text;
-  throw new InvalidArgumentError('Expected a container and its port, such as web:3000, or none.');
+  throw new InvalidArgumentError('Give a container and its port, such as web:3000, or none.');
 }
 
 function timeOfDay(text: string): string {
   if (text === 'off') return text;
   const [, hour, minute = '00', zone] = /^([01]?\d|2[0-3])(?::([0-5]\d))?(?: +(\S+))?$/.exec(text.trim()) ?? [];
-  if (hour === undefined) throw new InvalidArgumentError('Expected 04:00, "04:00 Europe/Oslo" or off.');
+  if (hour === undefined) throw new InvalidArgumentError('Give 04:00, "04:00 Europe/Oslo" or off.');
   try {
     const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: zone }).resolvedOptions();
     return `${hour.padStart(2, '0')}:${minute} ${timeZone}`;
   } catch {
-    throw new InvalidArgumentError(`${zone} is no time zone. Expected one such as Europe/Oslo or UTC.`);
+    throw new InvalidArgumentError(`${zone} is no time zone. Give one such as Europe/Oslo or UTC.`);
   }
 }
 

@@ -43,5 +43,5 @@ export function renderFollowedTags(target: string, { followTags }: { readonly fo
   if (followTags === undefined) return [];
   return followTags === 'off'
     ? [`${target} keeps its current images.`]
-    : [`Every day at ${followTags}, Idunn tries new images of ${target} on a copy, and updates if they work.`];
+    : [`Every day at ${followTags}, Idunn rehearses new images of ${target} on a copy, and updates if they work.`];
 }

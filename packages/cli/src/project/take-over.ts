@@ -33,7 +33,7 @@ export async function chooseOldProject(
   for (const one of found) {
     dialogue.say(
       `Docker Compose has a project with the same ${one.match} on the server: ${describe(one)}.`,
-      'Idunn can copy its data, try the copy, and then stop it. Only host paths and external volumes are shared.',
+      'Idunn can copy its data, rehearse on it, and then stop it. Only host paths and external volumes are shared.',
     );
     // Many projects have services called web and db.
     const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', one.match === 'name');

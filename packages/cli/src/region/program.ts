@@ -19,7 +19,7 @@ At last it raises the region's version floor. A version with an older bucket for
 function memberHost(text: string, known: ReadonlyMap<string, SshHost> = new Map()): ReadonlyMap<string, SshHost> {
   const [, name = '', url = ''] = /^([^=]+)=(.*)$/.exec(text) ?? [];
   const host = hostOf(url);
-  if (host === null) throw new InvalidArgumentError('Expected MACHINE=ssh[+sudo]://[USER@]SERVER[:PORT].');
+  if (host === null) throw new InvalidArgumentError('Give MACHINE=ssh[+sudo]://[USER@]SERVER[:PORT].');
   return new Map(known).set(name, host);
 }
 

@@ -80,7 +80,8 @@ function changeLines(life: LifeAnswer): string[] {
   const { state, uses, replacing, unseen, sameSource, changed } = life;
   const build = `Build ${short(life.build)}`;
   if (replacing) return [`${build} is retired, and Idunn revokes it once no service serves it.`];
-  const head = `${build} ${changed === false ? 'was already' : 'is'} ${state}.`;
+  const word = style.isBrief && state === 'admitted' ? 'allowed' : state;
+  const head = `${build} ${changed === false ? 'was already' : 'is'} ${word}.`;
   if (state === 'admitted') return [`${head} Nothing was started; idunn up or idunn rollback --to deploys it.`];
   const serving = uses.filter(({ role }) => role === 'serves').map(({ target }) => target);
   if (state === 'retired') return [serving.length === 0 ? head : `${head} It goes on serving ${serving.join(', ')}.`];

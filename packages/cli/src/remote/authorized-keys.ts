@@ -23,7 +23,7 @@ export function publicKeyOf(text: string): Outcome<SshPublicKey> {
   const invalid = (reason: string): Outcome<never> => refused(refusal('access-key-invalid', reason));
   if (text.includes('PRIVATE KEY')) return invalid('This is a private key; the server needs only its public half.');
   const [, type, base64] = KEY.exec(text.trim()) ?? [];
-  if (type === undefined || base64 === undefined) return invalid('Expected one line such as ssh-ed25519 AAAA….');
+  if (type === undefined || base64 === undefined) return invalid('Give one line such as ssh-ed25519 AAAA….');
   const [inner, ...fields] = fieldsOf(Buffer.from(base64, 'base64')) ?? [];
   if (inner?.toString() !== type || fields.length === 0) return invalid('The key is damaged or cut short.');
   return ok({ type, base64 });

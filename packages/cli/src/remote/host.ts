@@ -12,7 +12,7 @@ export interface SshHost {
 const HOST_URL = /^ssh(\+sudo)?:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::([1-9]\d{0,4}))?\/?$/i;
 
 export const HOST_FORM =
-  'Expected USER@SERVER or ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
+  'Give USER@SERVER or ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
 
 /** `USER@SERVER` means the server's root fleet, so any user but root goes through sudo. */
 export function hostOf(text: string): SshHost | null {

@@ -1,6 +1,6 @@
 import { type DeepReadonly, type Fault, OBSERVER, type RefusalAnswer } from '@idunn/client';
 import { likelyCause } from '@idunn/client/steps';
-import { remedyFor, withoutLaunchIds } from '@idunn/client/words';
+import { remedyFor, shownCode, withoutLaunchIds } from '@idunn/client/words';
 import { printable } from './print.ts';
 import type { Style } from './style.ts';
 
@@ -9,6 +9,8 @@ type Detail = DeepReadonly<RefusalAnswer>['detail'];
 /** The maximum lines shown of logs, probe bodies and similar output. `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
 
+const codeFor = (code: string, { isBrief }: Style): string => (isBrief ? shownCode(code) : code);
+
 /** A human-readable refusal: code and reason, the evidence, and what to do next (F5, F7, F11). */
 export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style, service = '_fleet'): string[] {
   const faults = faultsOf(refusal.detail);
@@ -16,7 +18,7 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
   const cause = likelyCause(refusal);
   const { errorLine } = Object(refusal.detail) as { errorLine?: string };
   return [
-    `${style.bad(refusal.code)}: ${reason.split('\n').map(printable).join('\n')}`,
+    `${style.bad(codeFor(refusal.code, style))}: ${reason.split('\n').map(printable).join('\n')}`,
     ...faults.flatMap((fault) => ['', ...renderFault(fault, style)]),
     ...(faults.length > 0 ? [''] : renderDetail(style.isBrief ? briefDetail(refusal) : refusal.detail, '  ', style)),
     ...(errorLine === undefined ? [] : [`  ${style.bold('the error:')} ${printable(errorLine)}`]),
@@ -44,7 +46,7 @@ type ShownFault = Fault & { readonly code?: string; readonly related?: Place };
 
 /** A fault with its position, its line and a caret under the column, then the same for the conflicting line. */
 export function renderFault(fault: ShownFault, style: Style): string[] {
-  const code = fault.code === undefined ? '' : ` [${fault.code}]`;
+  const code = fault.code === undefined ? '' : ` [${codeFor(fault.code, style)}]`;
   const { related } = fault;
   return [
     `${style.bold(placeOf(fault))} ${fault.message}${code}`,
@@ -67,7 +69,7 @@ function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   if (typeof detail !== 'object') return [`${indent}${printable(String(detail))}`];
   if (Array.isArray(detail)) return renderList(detail, indent, style);
   return Object.entries(detail).flatMap(([key, value]) => {
-    if (key === 'errorLine') return [];
+    if (key === 'errorLine' || (style.isBrief && key === 'epoch')) return [];
     const name = style.dim(`${wordsOf(key)}:`);
     if (value === null) return [`${indent}${name} none`];
     if (typeof value !== 'object') return multiline(`${indent}${name} `, `${indent}  `, String(value));

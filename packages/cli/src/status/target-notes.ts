@@ -97,7 +97,7 @@ export function trialLines({ backupTrial: last }: TargetStatus, nowMs: number, s
   const why = (reason: string | null): string => (reason === null ? '' : ` (${printable(reason).replace(/\.$/, '')})`);
   const { outcome, reason, triedAt, offsite } = last;
   const copy = offsite ? `; off-site copy ${offsite.outcome.replace('-', ' ')}${why(offsite.reason)}` : '';
-  return [`backup  restore last tried ${ago(triedAt, nowMs)}: ${words[outcome]}${why(reason)}${copy}`];
+  return [`backup  last test restore ${ago(triedAt, nowMs)}: ${words[outcome]}${why(reason)}${copy}`];
 }
 
 export function watchText({ state, until, because, isWithdrawn }: DeploymentWatch, nowMs: number): string {

@@ -43,7 +43,7 @@ export async function refToTry(context: Context, tree: WorkTree): Promise<Answer
     target === null ? await (await cloneHere(context.environment, tree.directory))?.clone.service() : null;
   if (project) {
     const reason = `${project} is a Compose project, and has no recipe to try`;
-    return declined('recipe-missing', reason, 'Run idunn up. It tries each new version on a copy first.');
+    return declined('recipe-missing', reason, 'Run idunn up. It rehearses each new version on a copy first.');
   }
   if (target === null) {
     return declined('recipe-missing', `${join(tree.directory, RECIPE)} names no service`, 'Run idunn init first.');

@@ -27,6 +27,6 @@ test('a project takes a snapshot, and its trial gets a tick only if it was tried
     const passed = passedStages(advance(tried, { phases, wait: null, outcome: null }, null), null);
     return passed.filter((stage) => isNotable(stage, phases)).map(({ name }) => name);
   };
-  assert.deepEqual(ticksAfter('copying the data'), ['build', 'try on a copy', 'snapshot', 'start']);
+  assert.deepEqual(ticksAfter('copying the data'), ['build', 'rehearsal', 'snapshot', 'start']);
   assert.deepEqual(ticksAfter('not tried'), ['build', 'snapshot', 'start']);
 });

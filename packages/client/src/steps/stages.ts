@@ -6,7 +6,7 @@ import { replayIn } from './step-text.ts';
 const STAGES = [
   'plan',
   'build',
-  'try on a copy',
+  'rehearsal',
   'real requests',
   'slow requests',
   'migrate',
@@ -78,7 +78,7 @@ export function stageAt(
   migrates: boolean,
   isProject: boolean = false,
 ): StageName | undefined {
-  if (phase === 'sealed' && matchesAny(wait?.what ?? '', REHEARSAL)) return 'try on a copy';
+  if (phase === 'sealed' && matchesAny(wait?.what ?? '', REHEARSAL)) return 'rehearsal';
   if (replay.test(wait?.what ?? '')) return 'real requests';
   if (drain.test(wait?.what ?? '')) return 'slow requests';
   const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
@@ -121,7 +121,7 @@ export function advance(
   };
   const fail = (atMs: number, code: string | null): void => {
     // A follower that attaches late has missed the wait.
-    if (code?.includes('rehearsal') === true) enter('try on a copy', atMs);
+    if (code?.includes('rehearsal') === true) enter('rehearsal', atMs);
     failed ??= { stage: stages.at(-1)?.name ?? 'plan', atMs };
   };
   for (const { phase, atMs, note } of phases) {
@@ -136,7 +136,7 @@ export function advance(
     enter(stageAt(phase, wait, migrates, isProject), Date.parse(wait.since));
   }
   if (wait !== null && phase === 'warming' && rolloutStage.test(wait.what)) enter('roll out', Date.parse(wait.since));
-  if (reported !== null) enter('try on a copy', Date.parse(reported.at));
+  if (reported !== null) enter('rehearsal', Date.parse(reported.at));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
   // During a site's switch, progress events only name its directories.
@@ -159,7 +159,7 @@ export function passedStages({ stages, trial, failed }: StageHistory, outcome: O
     const isCause = failed?.stage === name;
     const endMs = isCause ? failed.atMs : (stages[index + 1]?.atMs ?? (outcome && Date.parse(outcome.at)));
     const hasFailed = isCause || (name === 'roll back' && outcome?.outcome !== 'rolled-back');
-    const untried = name === 'try on a copy' && trial === 'not tried' && !hasFailed && ({ isUntried: true } as const);
+    const untried = name === 'rehearsal' && trial === 'not tried' && !hasFailed && ({ isUntried: true } as const);
     return endMs === null ? [] : [{ name, tookMs: Math.max(0, endMs - atMs), hasFailed, ...untried }];
   });
 }

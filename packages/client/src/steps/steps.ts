@@ -21,7 +21,7 @@ export interface DeploymentStep {
   readonly output: readonly Extract<EventAnswer, { event: 'progress' }>[];
 }
 
-const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'try on a copy', 'real requests'];
+const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'rehearsal', 'real requests'];
 
 /** The steps that a terminal showed, from a deployment's record and the events of its log. */
 export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOfSettings = false): DeploymentStep[] {
@@ -73,10 +73,10 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentS
   const { result, phases, target } = tx;
   const migration = result?.migration ?? tx.migration;
   const replay = replayIn(phases.map(({ note }) => note));
-  if (name === 'try on a copy' && migration?.database)
+  if (name === 'rehearsal' && migration?.database)
     return { facts: findingRows(migration).map((row) => row.join(': ')) };
-  if (name === 'try on a copy' && migration?.commandSkipped) return { facts: [SKIPPED_COMMAND] };
-  if (name === 'try on a copy' && migration?.kind !== 'fresh-root')
+  if (name === 'rehearsal' && migration?.commandSkipped) return { facts: [SKIPPED_COMMAND] };
+  if (name === 'rehearsal' && migration?.kind !== 'fresh-root')
     return { facts: [migration ? 'ran the migration on a copy of the data' : 'started on a copy of the data'] };
   if (name === 'real requests' && replay)
     return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };

@@ -36,7 +36,7 @@ const TITLES: Readonly<Record<string, string>> = {
   'binding.granted': 'Added the service',
   'project.added': 'Added the Compose project',
   'project.edited': 'Edited the compose file',
-  'project.granted': 'Granted {grant}',
+  'project.granted': 'Allowed {grant}',
   'binding.deleted': 'Deleted the service',
   'binding.failed': 'Could not add the service',
   'server.changed': 'Changed the version or port',
@@ -88,9 +88,9 @@ const FAILURES: Readonly<Record<string, string>> = {
   'operator-required': 'is stuck',
 };
 const TRIALS: Readonly<Record<string, Description>> = {
-  verified: { title: 'Tried a restore: the app started on it', tone: 'good' },
-  loaded: { title: 'Tried a restore: the data loaded', tone: 'plain' },
-  failed: { title: 'Tried a restore: it failed', tone: 'bad' },
+  verified: { title: 'Test restore: the app started on it', tone: 'good' },
+  loaded: { title: 'Test restore: the data loaded', tone: 'plain' },
+  failed: { title: 'Test restore: it failed', tone: 'bad' },
 };
 
 const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1);
@@ -116,7 +116,7 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
   const { outcome, refusal } = result;
   if (outcome === 'unchanged') return { title: `${noun} changed nothing`, tone: 'plain' };
   if (wentWell(outcome)) return { title: done, tone: 'good' };
-  const how = refusal?.code.includes('rehearsal') ? 'stopped on the copy' : (FAILURES[outcome] ?? 'failed');
+  const how = refusal?.code.includes('rehearsal') ? 'stopped in the rehearsal' : (FAILURES[outcome] ?? 'failed');
   return { title: `${noun} ${how}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
 }
 
@@ -140,7 +140,12 @@ export function describe(
         backup: text(body['file']),
       };
     case 'backup-trial.ended':
-      return { title: 'Could not try a restore', tone: 'warn', ...TRIALS[outcome], detail: text(body['because']) };
+      return {
+        title: 'Test restore: it could not run',
+        tone: 'warn',
+        ...TRIALS[outcome],
+        detail: text(body['because']),
+      };
     case 'job.asked':
     case 'job.ended':
       return {
@@ -198,7 +203,7 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const facts = [
     file !== undefined && `from ${text(file).split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
-    replay && `tried on a copy with ${plural(replay.tried, 'real request')}${broken}`,
+    replay && `rehearsed with ${plural(replay.tried, 'real request')}${broken}`,
     held + failed > 0 && `at the switch ${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
   ];
   return {

@@ -31,7 +31,7 @@ const hasPassed = ({ outcome }: TrialRecord['last']): boolean => outcome === 've
 export function recordAfter(before: TrialRecord | undefined, last: TrialRecord['last']): TrialRecord {
   const { target, file, outcome, reason, offsite } = last;
   const { local = null, offsite: remote = null } = before?.failures ?? {};
-  const failure = (what: string, because?: string | null): string => `${what} failed its trial. ${because}`;
+  const failure = (what: string, because?: string | null): string => `${what} failed its test restore. ${because}`;
   // Only a backup that has passed is compared with the bucket, if there still is one.
   const copy = offsite?.outcome ?? (hasPassed(last) ? 'identical' : 'not-tried');
   const failures = {

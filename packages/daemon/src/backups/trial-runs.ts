@@ -39,7 +39,7 @@ export async function runTrial(
     // I13
     const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
     const request = { file, plan: withRehearsalTime(of, record?.explicitWaits), ...release };
-    const tooOld = refusal('agent-too-old', `The agent of ${of.machine} is too old to try a backup.`);
+    const tooOld = refusal('agent-too-old', `The agent of ${of.machine} is too old for a test restore.`);
     return host.tryOut?.(request, signal).catch(asRefused) ?? refused(tooOld);
   }
   const first = await tryWith(plan, record && lastServed(record));

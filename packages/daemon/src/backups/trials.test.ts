@@ -118,15 +118,15 @@ test('I10: a failure is an incident until a trial of that copy passes, and the n
   const { world, seen, pass, restart, tryNow } = await bench();
   world.result = { outcome: 'failed' };
   await pass(2 * TRIAL_DELAY_MS);
-  assert.equal(seen.incident, 'f failed its trial. Why.');
+  assert.equal(seen.incident, 'f failed its test restore. Why.');
   world.result = { outcome: 'not-tried' };
   await pass(DAY_MS);
   await restart();
   await tryNow({ outcome: 'verified' }, 'a named file');
-  assert.deepEqual([seen.tried, seen.incident], [3, 'f failed its trial. Why.']);
+  assert.deepEqual([seen.tried, seen.incident], [3, 'f failed its test restore. Why.']);
   await tryNow({ outcome: 'verified', offsite: { outcome: 'failed', reason: 'Gone.' } });
   await tryNow({ outcome: 'verified', offsite: { outcome: 'not-tried', reason: 'Away.' } });
-  assert.equal(seen.incident, 'The off-site copy failed its trial. Gone.');
+  assert.equal(seen.incident, 'The off-site copy failed its test restore. Gone.');
   await tryNow({ outcome: 'verified', offsite: { outcome: 'identical', reason: null } });
   await turn();
   assert.deepEqual([seen.incident, seen.isUnsure], [undefined, false]);

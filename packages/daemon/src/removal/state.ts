@@ -65,7 +65,7 @@ export async function whyDataStays(
   if (binding?.state === undefined || !(await isRemoved(store, target))) return null;
   const { node, state } = binding;
   const upkeep = hostUnlessRemoved(drivers, node)?.upkeep;
-  // An agent refuses the question if its owner has not granted the service.
+  // An agent refuses the question if its owner has not allowed the service.
   const found = await upkeep?.realPaths(target, [join(state.root, CLAIM_FILE)]).catch(() => null);
   if (typeof found?.[0] !== 'string') return null;
   const reason = `${target} was removed earlier, so Idunn no longer knows which data in ${state.root} to delete.`;

@@ -53,10 +53,10 @@ export async function serverMachine(
   });
 }
 
-/** Creates a service's new state root on its agent's machine. Refused while the owner has not granted all it needs. */
+/** Creates a service's new state root on its agent's machine. Refused while the owner has not allowed all it needs. */
 export async function prepareOnAgent({ context, drivers }: Deps, target: string, remedy: string) {
   const machine = context.fleet.last.fleet.bindings.get(target)?.binding.node ?? context.machine.name;
   const prepared = await prepareMachines(context, drivers.hosts, { services: [target], machine });
   if (!prepared.ok || prepared.value.machines.length === 0) return prepared;
-  return refused(refusal('agent-not-granted', `The owner of ${machine} has not granted ${target}.`, { remedy }));
+  return refused(refusal('agent-not-granted', `The owner of ${machine} has not allowed ${target}.`, { remedy }));
 }

@@ -67,7 +67,7 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
 export function whyNotTried({ target, node, source, prebuilt, compose }: Binding, by: Requester, isHere: boolean) {
   const not = (because: string, remedy = 'Deploy it with idunn up.'): Refusal =>
     refusal('feature-not-yet-supported', `${target} cannot be tried: ${because}.`, { remedy });
-  if (compose !== undefined) return not('it is a Compose project, which each idunn up tries on a copy');
+  if (compose !== undefined) return not('it is a Compose project, which each idunn up rehearses on a copy');
   if (!isHere) return not(`it runs on the machine ${node}`, 'Try it in a fleet on your own machine, or run idunn up.');
   if (!isFromGit(source) || prebuilt !== undefined) return not('Idunn does not build it from its sources');
   if (source.selection === 'signed-authorization') return not('its binding allows only signed releases');

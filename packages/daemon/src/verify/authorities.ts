@@ -39,10 +39,10 @@ function leaseCheck({ document, epoch }: Body, lease: TargetView['lease']): Audi
   const check = 'write lease';
   if (lease === null) return { check, verdict: 'unknown', detail: 'the lease row could not be read' };
   const named = lease.state === 'held' && lease.activation === document.activation && lease.epoch === epoch;
-  const found = `epoch ${lease.epoch}, ${lease.state === 'held' ? `held by ${lease.activation}` : lease.state}`;
+  const found = `lease ${lease.epoch}, ${lease.state === 'held' ? `held by ${lease.activation}` : lease.state}`;
   return named
     ? { check, verdict: 'ok', detail: found }
-    : { check, verdict: 'differs', detail: `${found}; the record has epoch ${epoch} of ${document.activation}` };
+    : { check, verdict: 'differs', detail: `${found}; the record has lease ${epoch} of ${document.activation}` };
 }
 
 function routeCheck({ incarnation, document }: Body, route: TargetView['route'], reached: Reached): AuditCheck {

@@ -24,7 +24,7 @@ export function runtimeChecks(
     return [{ check, verdict: 'differs', detail: `a launcher waits as ${admitted}; the program does not run` }];
   }
   return [
-    { check, verdict: 'ok', detail: `${describeRuntime(identity)}, the one that was admitted` },
+    { check, verdict: 'ok', detail: `${describeRuntime(identity)}, the one that went live` },
     same('executable', executable, release.executableDigest, 'was deployed'),
     body.handle.argv === undefined
       ? { check: 'argv', verdict: 'unknown', detail: 'how it was launched is not on record' }

@@ -168,10 +168,10 @@ function incarnationCheck({ record, body }: Dossier): AuditCheck {
   const { expected, release } = record;
   const check = 'incarnation';
   const wrong = [
-    ...(expected.release === release.release ? [] : [`Expected is about ${expected.release}`]),
-    ...(body?.release === release.release ? [] : [`what is admitted is ${body?.release}`]),
-    ...(expected.plan === record.plan ? [] : [`Expected is under plan ${expected.plan}`]),
-    ...(expected.runtime.executable === release.executableDigest ? [] : ['Expected names another executable']),
+    ...(expected.release === release.release ? [] : [`the record is about ${expected.release}`]),
+    ...(body?.release === release.release ? [] : [`what is live is ${body?.release}`]),
+    ...(expected.plan === record.plan ? [] : [`the record is under plan ${expected.plan}`]),
+    ...(expected.runtime.executable === release.executableDigest ? [] : ['the record names another executable']),
   ];
   return wrong.length === 0
     ? { check, verdict: 'ok', detail: record.incarnation }

@@ -160,11 +160,11 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       if (!read.ok) return { kind: 'failed', because: read.refusal.reason };
       const target = read.value.targets.find((one) => one.target === workload);
       if (target?.static && target.static.linked.directory === target.static.directory) return { kind: 'ready' };
-      if (!target?.admitted) return { kind: 'failed', because: `nothing of ${workload} is admitted` };
+      if (!target?.admitted) return { kind: 'failed', because: `nothing of ${workload} is live` };
       const { admitted, incarnations } = target;
       const view = incarnations.find((one) => one.activation === admitted.activation);
       if (view?.ready && view.present?.fresh === true) return { kind: 'ready' };
-      return { kind: 'failed', because: `${workload} is admitted and not ready` };
+      return { kind: 'failed', because: `${workload} is live and not ready` };
     },
 
     async scale(_, { namespace, workload: target, replicas, deadlineMs }, progress) {

@@ -41,9 +41,9 @@ export function openSetChannel(context: ClusterContext, driver: SetDriver, host:
     const found = setOf(cluster, handle);
     const isGated = found !== null && annotationOf(found, 'gated') !== undefined;
     if (isGated && before !== 0 && before !== epoch) {
-      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for epoch ${before}.`));
+      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${before}.`));
     }
-    if (epoch < before) return refused(refusal('presence-epoch-fell', `${activation} has epoch ${before} already.`));
+    if (epoch < before) return refused(refusal('presence-epoch-fell', `${activation} has lease ${before} already.`));
     const noted = await notes.add(activation, { epoch });
     return noted.ok && isGated ? driver.scale(handle, 1) : noted;
   }

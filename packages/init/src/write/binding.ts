@@ -62,7 +62,7 @@ export function bindingText(
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
   const text = paragraphs([
     comment(
-      `What ${target} is granted on this machine: its source, its programs, its state, its ports.\nWritten by ` +
+      `What ${target} may use on this machine: its source, its programs, its state, its ports.\nWritten by ` +
         'idunn init; all fields: docs/reference/binding.md. Read again by every idunn plan and idunn up.',
     ),
     lines(

@@ -72,7 +72,7 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
   const { target, image, protocol, partOf, registryUser } = service;
   const [user] = place.users ?? [];
   return paragraphs([
-    comment(`What ${target} is granted on this machine. All fields: docs/reference/binding.md.`),
+    comment(`What ${target} may use on this machine. All fields: docs/reference/binding.md.`),
     lines(
       'schema = "idunn.binding/v1"',
       `target = ${quoted(target)}`,
@@ -162,7 +162,7 @@ const overlaid = (sections: readonly TomlSection[], fresh: readonly TomlSection[
   }, sections);
 
 const BACK_UP_FIRST = `
-# A new image is tried on a copy, and starts after a backup, which comes back if it fails.
+# A new image is rehearsed on a copy, and starts after a backup, which comes back if it fails.
 backup_on_deploy = true
 backup_in_parts = true`;
 

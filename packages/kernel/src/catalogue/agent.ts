@@ -2,7 +2,7 @@ import { entries, systemFinal, systemRetryable, userFinal } from './entry.ts';
 
 export const agentErrors = entries({
   'agent-not-granted': userFinal({
-    reason: 'The owner of the machine has not granted a service, a program or a path that the plan names.',
+    reason: 'The owner of the machine has not allowed a service, a program or a path that the plan names.',
     remedy: 'On that machine, add the lines of the message to agent.toml. The agent needs no restart.',
   }),
   'agent-not-joined': userFinal({

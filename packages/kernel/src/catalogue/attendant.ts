@@ -52,7 +52,7 @@ export const attendantErrors = entries({
     remedy: 'No action is needed: the daemon registers it and retries.',
   }),
   'attended-epoch-outdated': systemFinal({
-    reason: 'The attended program holds a higher epoch already.',
+    reason: 'The attended program holds a newer lease already.',
     remedy: 'Run idunn status to see which process holds the lease.',
   }),
 });

@@ -6,8 +6,8 @@ export const composeErrors = entries({
     remedy: 'Run idunn status SERVICE, which lists the containers of a Compose project.',
   }),
   'update-not-tried': userFinal({
-    reason: 'A followed tag has a new image, but Idunn could not try it on a copy, and so did not update.',
-    remedy: 'To update without a full trial, run idunn up SERVICE --no-cache.',
+    reason: 'A followed tag has a new image, but Idunn could not rehearse it, and so did not update.',
+    remedy: 'To update without a full rehearsal, run idunn up SERVICE --no-cache.',
   }),
   'compose-missing': userRetryable({
     reason: 'This machine has no Docker Compose of version 2.20 or newer.',

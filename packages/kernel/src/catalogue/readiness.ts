@@ -14,8 +14,8 @@ export const readinessErrors = entries({
     remedy: 'Make the program raise the sequence with every presence; idunn logs shows what it sent.',
   }),
   'presence-epoch-fell': userFinal({
-    reason: 'A presence named a lower lease epoch than an earlier one of the same activation.',
-    remedy: 'Make the program name only the epoch that it was granted last; idunn status shows the lease.',
+    reason: 'A presence named an older lease than an earlier one of the same activation.',
+    remedy: 'Make the program name only the lease that it got last; idunn status shows the lease.',
   }),
   'observer-unreachable': systemRetryable({
     reason: 'The observer cannot be reached, or did not answer in time.',
@@ -44,7 +44,7 @@ export const readinessErrors = entries({
     remedy: 'Run idunn doctor to make sure that only one daemon speaks for this fleet.',
   }),
   'anchor-missing': userFinal({
-    reason: 'The observer has no trust anchor for the signer that an Expected names.',
+    reason: 'The observer has no trust anchor for the signer that a version’s record names.',
     remedy: 'Run idunn key create on the service to enrol its signer, and run idunn up again.',
   }),
   'anchor-malformed': userFinal({
@@ -52,15 +52,15 @@ export const readinessErrors = entries({
     remedy: 'Compare the id with that of idunn key show, and correct the record that differs.',
   }),
   'expected-key-mismatch': systemFinal({
-    reason: 'An Expected was published under a key that is not its own digest.',
+    reason: 'A version’s record was published under a key that is not its own digest.',
     remedy: 'Run idunn up again, so that the incarnation is published under its own key.',
   }),
   'expected-foreign': userFinal({
-    reason: 'An Expected names a fleet that is not the observer’s.',
+    reason: 'A version’s record names a fleet that is not the observer’s.',
     remedy: 'Correct the fleet in fleet.toml, and run idunn up again.',
   }),
   'expected-unknown': systemFinal({
-    reason: 'The observer holds no Expected under this incarnation.',
+    reason: 'The observer holds no record of this incarnation.',
     remedy: 'Run idunn up again, so that the incarnation is published before its activation.',
   }),
   'expected-too-many': userRetryable({

@@ -63,7 +63,7 @@ export async function sendSecrets(
     batch.push(secret.value);
     if (at < names.length - 1 && JSON.stringify(batch).length < BATCH_BYTES) continue;
     const given = await port.give(target, batch);
-    // The agent then refuses the call itself, and names all that its owner has not granted.
+    // The agent then refuses the call itself, and names all that its owner has not allowed.
     if (!given.ok) return given.refusal.code === 'agent-not-granted' ? null : given.refusal;
     batch = [];
   }

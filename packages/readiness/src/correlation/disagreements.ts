@@ -95,7 +95,7 @@ function schema({ expected, presence }: CorrelationSources): Disagreement[] {
     );
   }
   if (expected.state === null && presence.epoch !== null) {
-    found.push(disagreement('schema-mismatch', `the presence names epoch ${presence.epoch}, no state is expected`));
+    found.push(disagreement('schema-mismatch', `the presence names lease ${presence.epoch}, no state is expected`));
   }
   return found;
 }

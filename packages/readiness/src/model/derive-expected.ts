@@ -82,7 +82,7 @@ export function deriveExpected(from: {
   if (expected.success) return ok(expected.data);
   const fields = expected.error.issues.map((issue) => issue.path.join('.')).join(', ');
   return refused(
-    refusal('expected-not-publishable', `Expected of ${plan.target} cannot be published because of: ${fields}.`),
+    refusal('expected-not-publishable', `The record of ${plan.target} cannot be published because of: ${fields}.`),
   );
 }
 

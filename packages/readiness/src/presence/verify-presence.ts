@@ -70,7 +70,7 @@ export function verifyPresence(want: {
     return refused(
       refusal(
         'presence-epoch-fell',
-        `Presence ${sequence} of ${activation} names epoch ${presence.epoch} after ${epoch}.`,
+        `Presence ${sequence} of ${activation} names lease ${presence.epoch} after ${epoch}.`,
       ),
     );
   }

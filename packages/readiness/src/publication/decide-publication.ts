@@ -61,7 +61,7 @@ function publishExpected(
 ): Outcome<PublicationChange> {
   if (incarnationKey(expected) !== incarnation) {
     return refused(
-      refusal('expected-key-mismatch', `${incarnation} is not the key of the Expected published under it.`),
+      refusal('expected-key-mismatch', `${incarnation} is not the key of the version published under it.`),
     );
   }
   if (expected.fleet !== view.audience.fleet) {
@@ -91,7 +91,7 @@ function publishActivation(
 ): Outcome<PublicationChange> {
   const key = activation.incarnation;
   const record = view.incarnation(key);
-  if (record === null) return refused(refusal('expected-unknown', `No Expected was published under ${key}.`));
+  if (record === null) return refused(refusal('expected-unknown', `No version was published under ${key}.`));
   if (record.spent.includes(activation.activation)) {
     return refused(refusal('activation-past', `${activation.activation} of ${key} was demoted.`));
   }
@@ -119,7 +119,7 @@ function replace(record: IncarnationRecord, next: string): IncarnationRecord {
 
 function demote(view: PublicationView, { incarnation, activation }: Of<'demote'>): Outcome<PublicationChange> {
   const record = view.incarnation(incarnation);
-  if (record === null) return refused(refusal('expected-unknown', `No Expected was published under ${incarnation}.`));
+  if (record === null) return refused(refusal('expected-unknown', `No version was published under ${incarnation}.`));
   const current = record.current?.activation.activation;
   if (current !== activation && !record.replaced.includes(activation)) {
     if (current === undefined) return NONE;

@@ -87,7 +87,7 @@ export function openBuildExport(envelope: unknown, builders: readonly Verificati
     if (digestJson(payload.content) === payload.build && payload.build === build) return ok(payload);
     return refused(refusal('build-export-altered', `The export of ${payload.build} has different content.`));
   }
-  return refused(refusal('builder-unknown', `None of ${builders.length} admitted builders signed the export.`));
+  return refused(refusal('builder-unknown', `None of ${builders.length} trusted builders signed the export.`));
 }
 
 /** Decodes an envelope's statement without checking its signature. Returns `null` if it is not a build statement. */

@@ -71,7 +71,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
   },
   '0.2.0': ({ binding }, live) => [
     (binding.state !== undefined || isReplayed(binding, live)) &&
-      'Rehearsals, replays, scrubs and backup trials no longer reach the machine’s Unix sockets and named pipes, ' +
+      'Rehearsals, replays, scrubs and test restores no longer reach the machine’s Unix sockets and named pipes, ' +
         '/run, /tmp, the fleet’s directories or other services’ data. If the app needs one to start, ' +
         'rehearsal.network = true allows that in its rehearsal, and ends its replays.',
     serverChange(binding),

@@ -88,7 +88,7 @@ export interface HostFacts {
   readonly unconfined?: Pick<Refusal, 'reason' | 'remedy'> | null;
   /** The secrets whose values came from another machine of the region, by name. */
   readonly carried?: readonly string[];
-  /** Only for a remote machine: what its owner has not granted, and was therefore not inspected. */
+  /** Only for a remote machine: what its owner has not allowed, and was therefore not inspected. */
   readonly ungranted?: Refusal;
   readonly signer: Evidence<{ readonly keyId: string; readonly publicKey: string }>;
 }

@@ -87,7 +87,7 @@ test('a release command that could not reach its data is refused by name, with t
   const head = 'schema = "idunn.recipe/v1"\ntarget = "shop"\n[health]\nkind = "tcp"\n[service]\nprotocol = "tcp"\n';
   const packaged = `${head}artifact = "app"\n${PROGRAM}[[artifact]]\nid = "app"\npath = "."\nkind = "directory"\n`;
   const store = (kind: string): string => `[[state.store]]\nid = "db"\nkind = "${kind}"\npath = "db"\n`;
-  const inServer = /\[release_command\] is tried on a copy of the stores, and the recipe has none.*start script/;
+  const inServer = /\[release_command\] is rehearsed on a copy of the stores, and the recipe has none.*start script/;
   assert.match(faults(packaged + COMMAND), inServer);
   const image = `${head}image = "shop@sha256:${'0'.repeat(64)}"\n${store('files')}`;
   assert.match(faults(image + COMMAND), /release_command\.path: the service has an image, so write a command/);

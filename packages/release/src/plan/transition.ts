@@ -53,7 +53,7 @@ function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { un
   }
   if (unconfined && !runtimeHas(bound.binding.workload, 'confines-tasks')) {
     const { reason, remedy } = unconfined;
-    const message = `[release_command] is tried only in a sandbox without a network. ${reason} ${remedy}`;
+    const message = `[release_command] is rehearsed only in a sandbox without a network. ${reason} ${remedy}`;
     faults.push(faultAt(asked.document, ['release_command'], 'rehearsal-exposed', message.replace(/\.$/, '')));
   }
   return faults;

@@ -23,7 +23,7 @@ interface Reading {
 
 export const notTried = (target: string): Refusal =>
   refusal('compose-invalid', `${target} is a Compose project, and has no recipe that a trial could correct.`, {
-    remedy: `Run idunn up ${target}. It tries each change on a copy first.`,
+    remedy: `Run idunn up ${target}. It rehearses each change on a copy first.`,
   });
 
 /** Lets Compose read a commit. Call it in the target's queue. */

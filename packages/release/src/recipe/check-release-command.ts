@@ -15,7 +15,7 @@ export function checkReleaseCommand(document: Document, recipe: Sections<RecipeS
   ];
   if (!Object.hasOwn(document.value, 'state')) {
     const message =
-      'is tried on a copy of the stores, and the recipe has none. Declare the data with [[state.store]], of kind ' +
+      'is rehearsed on a copy of the stores, and the recipe has none. Declare the data with [[state.store]], of kind ' +
       `"postgres", "mysql", "sqlite" or "files". For another server: ${IN_START_SCRIPT}`;
     return fault('feature-not-yet-supported', message);
   }

@@ -9,5 +9,5 @@ export function Subject({ name }: { readonly name: string }) {
   const target = name.replace(/~\d+$/, '');
   const isHere = useLive((live) => live.target(target) !== null);
   if (isHere) return <Link href={`/services/${target}`}>{name}</Link>;
-  return name === WHOLE_FLEET ? 'whole fleet' : name;
+  return name === WHOLE_FLEET ? 'the server' : name;
 }

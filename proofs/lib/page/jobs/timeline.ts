@@ -176,7 +176,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await page.getByText('Details', { exact: true }).click();
   await page.getByText('and all hold').waitFor();
 
-  const steps = 'build passed,try on a copy passed,real requests failed,switch not run';
+  const steps = 'build passed,rehearsal passed,real requests failed,switch not run';
   const claims = [
     {
       holds: [live, kept].every((names) => names.join().endsWith(steps)),

@@ -38,7 +38,7 @@ export function* publishExpected(
   const untilMs = deadlineMs(tx, 'expected-published', plan);
   const effect = { kind: 'publish-expected', subject } as const;
   if (isPast(e, untilMs)) {
-    const why = late(e, [effectKey(effect)], 'The observer did not acknowledge Expected in time.');
+    const why = late(e, [effectKey(effect)], 'The observer did not acknowledge the new version in time.');
     yield fail(overdue(why, plan, 'startMs'));
   }
   const published = attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs });

@@ -178,7 +178,7 @@ export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string)
     return refusal('candidate-never-healthy', 'Its health probe did not pass in time.');
   }
   return spoke
-    ? refusal('candidate-never-warming', 'It spoke, but the observer relayed no `warming` that agrees with Expected.')
+    ? refusal('candidate-never-warming', 'It answered, but never reported `warming` as the version that Idunn started.')
     : refusal('candidate-never-warming', 'It never sent a heartbeat that could be verified.');
 }
 

@@ -331,6 +331,6 @@ function* awaitObserverUp(e: DeployEvidence): Steps {
   const [why, remedy] =
     e.observer.kind === 'unknown'
       ? [e.observer.because, catalogue['observer-unreachable'].remedy]
-      : ['it is not admitted yet', 'idunn status shows the observer; Idunn starts it'];
+      : ['it is not running yet', 'idunn status shows the observer; Idunn starts it'];
   yield wait(`the observer: ${why}`, remedy, { wakeAtMs: nextLookMs(e) });
 }

@@ -42,7 +42,7 @@ export function judgePresence(
         kind: 'wrong',
         why: refusal(
           'wrote-before-lease',
-          `It says ${said.state} under epoch ${said.epoch ?? 'none'}; granted was ${lease.granted ?? 'none'}.`,
+          `It says ${said.state} under lease ${said.epoch ?? 'none'}; Idunn gave it ${lease.granted ?? 'none'}.`,
         ),
       };
     }
@@ -51,7 +51,7 @@ export function judgePresence(
   if (wrote !== undefined && (lease.granted === null || wrote.epoch > lease.granted)) {
     return {
       kind: 'wrong',
-      why: refusal('wrote-before-lease', `It wrote under epoch ${wrote.epoch}, which was never granted.`),
+      why: refusal('wrote-before-lease', `It wrote under lease ${wrote.epoch}, which Idunn never gave it.`),
     };
   }
   if (words.some(({ state }) => state === 'failed')) {

@@ -91,7 +91,7 @@ export function heldBySomebody(
   if (plan.state === null || e.rows.kind !== 'seen') return null;
   const lease = checkLease(tx, e, plan, candidate);
   if (lease.kind !== 'held-up' || lease.incident !== 'lease-row-unexpected') return null;
-  const why = refusal('lease-row-unexpected', `Nothing was granted over ${lease.what}.`);
+  const why = refusal('lease-row-unexpected', `No version got the lease: ${lease.what}.`);
   return lease.remedy === undefined ? why : { ...why, remedy: lease.remedy };
 }
 

@@ -80,7 +80,7 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   if (judged.kind === 'active') return;
   // For a target without state, a receipt from before the observer disconnected is also proof.
   if (judged.kind === 'silent' && epoch === null && currentReceipt(e, handover)?.epoch === null) return;
-  const what = `${launch.id} to be active${epoch === null ? '' : ` under epoch ${epoch}`}`;
+  const what = `${launch.id} to be active`;
   if (back && epoch === null) {
     // No grant has opened the connection, and a rollback does not use the observer (I4).
     yield* retryForever(e, { kind: 'open-channel', handle: launch.handle }, waitingFor(h, what));

@@ -63,7 +63,7 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
   const isTo = row.epoch === move.to.epoch && row.activation === move.to.activation;
   const isFrom = row.epoch === move.from.epoch && row.activation === move.from.activation;
   if (!isTo && !isFrom) {
-    return { at: 'unreadable', detail: `the row names ${row.activation ?? 'nobody'} at epoch ${row.epoch}` };
+    return { at: 'unreadable', detail: `the row names ${row.activation ?? 'nobody'} with lease ${row.epoch}` };
   }
   if (move.to.activation !== launch.id) return { at: 'relaunched', row };
   return isTo ? { at: 'granted', epoch: row.epoch } : { at: 'before-move', row };

@@ -108,7 +108,7 @@ function* withoutMachine(tx: TransactionRecord, e: DeployEvidence, machine: Mach
     return wait(`${tx.target} to be taken down`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
   for (const { incarnation } of publishedBy(state)) {
-    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
+    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to forget the version');
   }
   if (tx.result !== null) return persist(state, { leaves: 'end' });
   return conclude(state, state.phase === 'planned' ? 'rejected' : 'aborted', resultAbout(null, silenceOf(machine)));

@@ -11,6 +11,6 @@ export function whyUpdateUntried(
   const missed = findings?.containers?.missed;
   const because = findings?.untried ?? (missed && `the copy ran without ${missed.join(', ')}`);
   if (because === undefined) return null;
-  const remedy = `To update without a full trial, run idunn up ${target} --no-cache.`;
-  return refusal('update-not-tried', `The new images of ${target} could not be tried: ${because}.`, { remedy });
+  const remedy = `To update without a full rehearsal, run idunn up ${target} --no-cache.`;
+  return refusal('update-not-tried', `The new images of ${target} could not be rehearsed: ${because}.`, { remedy });
 }

@@ -92,7 +92,7 @@ function* ownEpoch(at: CandidateContext): Fallible<number> {
   const row = agreedPosition(e.rows);
   if (row === null) return yield lookAgain(at, 'the lease row', { incident: 'lease-row-unreadable' });
   if (row.epoch <= e.target.highestEpoch) return row.epoch;
-  return yield fail(refusal('lease-row-unexpected', `The row has the epoch ${row.epoch}, which is in no record.`));
+  return yield fail(refusal('lease-row-unexpected', `The data has lease ${row.epoch}, which is in no record.`));
 }
 
 /** `aborting`: ends a run that may have begun, and locks its role out (P2). Records whether it had begun. */

@@ -181,7 +181,7 @@ export function* rehearseMigration(
   const ownMs = (asks.replay ? 2 : 1) * limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start') + moreMs;
   const untilMs = sealMs === null ? null : sealMs + ownMs;
   const change = traitsOf(plan.state).keepsUnchanged ? PROJECT_CHANGE : named(migration);
-  if (isPast(e, untilMs)) yield fail(outOfTime(`Trying ${change} on a copy did not end in time.`, plan, 'sealMs'));
+  if (isPast(e, untilMs)) yield fail(outOfTime(`The rehearsal of ${change} did not end in time.`, plan, 'sealMs'));
   const what = `the rehearsal of ${change} on a copy of the state`;
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
   const incumbent = incumbentOn(e, plan);

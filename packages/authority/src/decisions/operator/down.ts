@@ -47,7 +47,7 @@ export function* decideStoppedUnseen(
   state: StateOf<'stopping'>,
 ): Steps<Decision> {
   for (const { incarnation } of incumbentsOf(e)) {
-    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
+    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to forget the version');
   }
   return stayDown(tx, e, state);
 }

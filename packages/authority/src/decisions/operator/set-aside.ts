@@ -68,7 +68,7 @@ function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: 
   }
   const { activation, epoch } = first;
   const how =
-    epoch === null ? `${activation} runs` : `The lease row of ${target} names ${activation} at epoch ${epoch}`;
+    epoch === null ? `${activation} runs` : `The lease row of ${target} names ${activation} with lease ${epoch}`;
   const why = refusal('takeover-not-confirmed', `${how}; "${confirm}" does not name it.`);
   return { ...why, remedy: takeoverRemedy(target, activation) };
 }

@@ -12,7 +12,7 @@ import { bestEffort, type Steps } from '../steps/steps.ts';
 /** Removes the observer's entries and the activation directories, which hold keys and secrets. */
 export function* retireReplicas(e: DeployEvidence): Steps {
   for (const { incarnation, document } of incumbentsOf(e)) {
-    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
+    yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to forget the version');
     yield* bestEffort(
       e,
       { kind: 'retire', activation: document.activation },

@@ -33,7 +33,7 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   }
   return isBeforeFence(phase) || phase === 'sealing' || phase === 'scaling'
     ? null
-    : refusal('too-late-to-cancel', `${tx.id} has begun its switch (${phase}).`);
+    : refusal('too-late-to-cancel', `${tx.id} has begun its switch.`);
 }
 
 function whyNotExpired(tx: TransactionRecord): Refusal | null {
@@ -48,11 +48,7 @@ function whyNotExpired(tx: TransactionRecord): Refusal | null {
 }
 
 const wordFor = (tx: TransactionRecord): string =>
-  tx.ended
-    ? `has ended: ${tx.result?.outcome ?? 'complete'}`
-    : tx.withdrawal === null
-      ? `is in ${tx.state.phase}`
-      : 'is withdrawn already';
+  tx.ended ? 'has ended' : tx.withdrawal === null ? `is in ${tx.state.phase}` : 'is withdrawn already';
 
 /** Before the fence, `cancel` or `expire` aborts the transaction at once. */
 export function decideWithdrawn(tx: TransactionRecord, e: DeployEvidence): Decision | null {

@@ -167,4 +167,4 @@ const demote = (e: DeployEvidence, { incarnation }: Deployable, { id }: Launch):
   bestEffort(e, { kind: 'demote', incarnation, activation: id }, 'the observer to demote the activation');
 
 const withdrawExpected = (e: DeployEvidence, { incarnation }: Deployable): Steps<unknown> =>
-  bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to withdraw Expected');
+  bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to forget the version');

@@ -31,7 +31,7 @@ test('the next replica waits until the old process of the one before it is gone'
   const order = transaction({ phase: 'draining', admitted: INCUMBENT, leaving: [INCUMBENT] });
   const next = step({ ...further(2), order }, { ...further(3), record: null });
   assert.ok(next.kind === 'wait');
-  assert.equal(next.what, 'replica 2, in draining');
+  assert.equal(next.what, 'replica 2');
 });
 
 test('the command shows the deadline of what its replica waits on', () => {

@@ -95,7 +95,7 @@ function* give(
 }
 
 export function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
-  const what = `replica ${replica}${waitsOn === null ? `, in ${order?.state.phase}` : `: ${waitsOn.what}`}`;
+  const what = `replica ${replica}${waitsOn === null ? '' : `: ${waitsOn.what}`}`;
   return wait(what, waitsOn?.remedy ?? 'it ends by itself', {
     untilMs: waitsOn?.untilMs ?? null,
     wakeAtMs: nextLookMs(e),

@@ -253,7 +253,7 @@ function leaseProblem(
   const reading = e.rows.kind === 'seen' ? readRows(e.rows.value, null) : null;
   if (reading?.kind === 'uniform' && reading.position.activation === document.activation) return null;
   const named = reading?.kind === 'uniform' ? `names ${reading.position.activation ?? 'nobody'}` : 'names no one';
-  const detail = `${document.activation} of ${incarnation} runs as admitted, and the lease row ${named}`;
+  const detail = `${document.activation} of ${incarnation} is live, and the lease row ${named}`;
   return { code: 'lease-row-unexpected', detail, afterMs: LOOK_AGAIN_MS };
 }
 

@@ -24,7 +24,7 @@ export function restartGivesWay(tx: TransactionRecord, e: DeployEvidence): Decis
   if ('launch' in state && awaitedBy !== null) return decideBy(abort(e, state, yielded(awaitedBy)));
   if (!('passage' in state) || isTorn(e, state.passage)) return null;
   if (withdrawal !== null) {
-    return decideBy(abortHandover(e, state.passage.successor, expiredBy(withdrawal.actor, state.phase), 'expired'));
+    return decideBy(abortHandover(e, state.passage.successor, expiredBy(withdrawal.actor, 'its switch'), 'expired'));
   }
   const hasProvenRoute = e.answers['confirm'] !== undefined || e.marks.reached['route-observed'] !== undefined;
   if (awaitedBy === null || hasProvenRoute) return null;

@@ -74,7 +74,7 @@ function waitOf({ runs, record }: TargetActor): string {
   const { takenBy, restart, queue, draining } = record?.value ?? {};
   const run = runs.get(takenBy ?? restart ?? queue?.[0] ?? draining?.[0] ?? '');
   if (run === undefined) return 'its next step';
-  return run.waiting === null ? `${run.tx.id}, in ${run.tx.state.phase}` : run.waiting.wait.what;
+  return run.waiting === null ? run.tx.id : run.waiting.wait.what;
 }
 
 /** Records restored from a backup do not show which build an unrecorded process runs (I10). */

@@ -99,7 +99,7 @@ function whyNotSteered(
   // An abort promises the old build back. While the replicas follow, a cancel would leave both builds serving.
   const isPromoted = held !== null && tx.state.phase === 'scaling';
   if (verb === 'abort' && !isPromoted) return whyNotWithdrawn(tx, 'cancel');
-  if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in ${tx.state.phase}, and in no stage.`);
+  if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in no stage of a rollout.`);
   if (isInStages(tx) && tx.withdrawal === null) return null;
   const isEnding = tx.withdrawal !== null || 'why' in tx.state;
   return refusal('rollout-cannot-steer', `The rollout of ${tx.target} is being ${isEnding ? 'aborted' : 'promoted'}.`);

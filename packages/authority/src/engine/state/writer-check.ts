@@ -32,7 +32,7 @@ export async function checkWriters(core: EngineCore, target: string, plan: Plan)
   for (const stray of strays) {
     const serves = served.kind === 'seen' && served.value.members.some(({ activation }) => activation === stray);
     const locked = serves ? undefined : await lease.lockOut?.(state, stray, plan.deadlines.relinquishMs);
-    found.push(`${stray} is not admitted, and ${locked?.ok ? 'could write until Idunn locked it out' : 'can write'}`);
+    found.push(`${stray} is not live, and ${locked?.ok ? 'could write until Idunn locked it out' : 'can write'}`);
   }
   return seen(found);
 }

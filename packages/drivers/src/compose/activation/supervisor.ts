@@ -113,7 +113,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     if (note === null || !isAlive(note)) return refused(refusal('channel-closed', `${activation} has ended.`));
     const isRepeated = note.epoch === epoch && note.phase !== 'leaving';
     if (note.epoch !== undefined && !isRepeated && !(overlaps && epoch > note.epoch)) {
-      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for epoch ${note.epoch}.`));
+      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${note.epoch}.`));
     }
     for (const other of ofTarget(note.target)) if (other !== note) await displace(other, overlaps);
     if (note.phase === 'gated') await move(note, { phase: 'starting', epoch });

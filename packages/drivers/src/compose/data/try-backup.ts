@@ -74,14 +74,14 @@ async function judge(
   )
     return ok({
       outcome: 'loaded',
-      reason: `The project did not start without the network and the machine, which a trial never gets: ${because}`,
+      reason: `The project did not start without the network and the machine, which a test restore lacks: ${because}`,
     });
   return ok({ outcome: 'failed', reason: `The project does not start on it: ${because}`, isUnfit: true });
 }
 
 /** `null` if the start was not attempted, or was stopped from outside. */
 function whyStartFailed({ reason, detail }: Refusal): string | null {
-  const because = /^Trying \S+ on a copy failed: (.*)$/s.exec(reason)?.[1];
+  const because = /^The rehearsal of \S+ failed: (.*)$/s.exec(reason)?.[1];
   const { lastLines = [] } = Object(detail) as { readonly lastLines?: readonly string[] };
   const output = lastLines.slice(-QUOTED.lines).join(' | ').slice(-QUOTED.characters);
   return because === undefined ? null : `${because}${output === '' ? '' : ` Its last output: ${output}`}`;

@@ -78,7 +78,7 @@ async function copyAndTry(
   const { database, warnings = [] } = tried.value;
   if (database?.containers === undefined) throw new TypeError('the trial of a project names its containers');
   const reason =
-    `The take-over could not be tried on a copy: ${database.untried}. Clients can reach ${target} past the router, ` +
+    `The take-over could not be rehearsed: ${database.untried}. Clients can reach ${target} past the router, ` +
     `so Idunn could not start ${movesFrom} again after a failure. It has not touched that project.`;
   const obstacles = [refusal('migration-rehearsal-failed', reason, { remedy: warnings.join(' ') })];
   return ok({

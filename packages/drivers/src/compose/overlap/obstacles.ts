@@ -24,7 +24,7 @@ export function whyUnproven({ untried, breaksOld, changesState, containers }: Da
     return { because: 'the old version fails on the data that the new one leaves', remedy };
   }
   if (containers?.hasOldSurvived === true || !changesState) return null;
-  const because = 'no trial has shown that the old version works on the data that the new one leaves';
+  const because = 'no rehearsal has shown that the old version works on the data that the new one leaves';
   return untried === undefined
     ? { because }
     : { because, remedy: 'remove what keeps the project from running on a copy' };

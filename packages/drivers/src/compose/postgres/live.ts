@@ -36,7 +36,7 @@ async function upgradeGranted(context: ComposeContext, grant: MigrationGrant, si
   const [old, next] = [await prepare(grant.incumbent), await prepare(grant)];
   const upgrades = orThrow(await findUpgrades(context, { data: placement.data, old, next, leavesData: false }, signal));
   if (upgrades.map(({ service }) => service).join() !== grant.upgrades?.join())
-    throw new Error('The databases are not those of the trial.');
+    throw new Error('The databases are not those of the rehearsal.');
   orThrow(await upgradeData(context, { old, next, upgrades }, signal));
   return `upgraded ${upgrades.map(describeUpgrade).join(', ')}`;
 }

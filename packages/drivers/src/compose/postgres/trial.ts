@@ -37,7 +37,7 @@ export async function upgradeTrialFor(
   if (upgradeDatabase) return ok(new UpgradeTrial(copy, { old, next, upgrades }, state, progress));
   const reason = `This version takes ${upgrades.map(describeUpgrade).join(' and ')}, which cannot read the old files.`;
   const remedy =
-    'Idunn can dump the data and load it into the new version. It tries that on a copy, takes a snapshot, and stops ' +
+    'Idunn can dump the data and load it into the new version. It rehearses that, takes a snapshot, and stops ' +
     `every container meanwhile. Run idunn up ${plan.target} --upgrade-database`;
   return refused(refusal('compose-database-older', reason, { remedy }));
 }
@@ -107,7 +107,7 @@ export class UpgradeTrial {
       return upgraded.ok ? ok({ ok: true, value: null }) : upgraded;
     });
     if (!tried.ok || tried.value.ok) return tried;
-    const reason = `The upgrade could not be tried on a copy: ${tried.value.failure.because}.`;
+    const reason = `The upgrade could not be rehearsed: ${tried.value.failure.because}.`;
     return refused(refusal('migration-failed', reason, { remedy: 'Make room for that, and try again.' }));
   }
 }

@@ -71,7 +71,7 @@ export function changesOf({ written, judged, website, replaced, mounted, inspect
     ),
     ...about(
       judged.opened.filter(({ isNarrowed }) => isNarrowed).map(portName),
-      (names) => `As granted, only 127.0.0.1 reaches port ${names}.`,
+      (names) => `As you allowed, only 127.0.0.1 reaches port ${names}.`,
     ),
     ...about(
       unfixed.map(portName),

@@ -34,7 +34,7 @@ export async function yielding<T>(
     watched = signal;
     yieldCopy(copy);
     const outcome = await work(AbortSignal.any([signal, over.signal])).finally(() => over.abort());
-    return signal.aborted ? refused(refusal('rehearsal-failed', 'The trial on a copy was withdrawn.')) : outcome;
+    return signal.aborted ? refused(refusal('rehearsal-failed', 'The rehearsal was withdrawn.')) : outcome;
   };
   const outcome = await copy.context.inBackground('rehearsal', outer, run, { progress });
   if (outcome.ok || outer.aborted) return outcome;

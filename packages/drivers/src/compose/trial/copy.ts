@@ -93,7 +93,7 @@ export async function clearCopy({ context, placement, standIns }: IsolatedCopy):
 async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> {
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
-  if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next trial removes it.`);
+  if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
   const disk = copy.bytes < KEPT.leastBytes ? null : await statfs(directory);
   if (disk === null || disk.bavail * disk.bsize < KEPT.freeTimes * copy.bytes) await removeTree(directory);
 }
@@ -103,7 +103,7 @@ export function removeLeftoverCopies(context: ComposeContext): void {
   takeTurn(context, SWEEP, async (before) => {
     await before;
     const removed = await removeFromEngine(context);
-    if (!removed.ok) throw new Error(`${removed.refusal.reason} The next trial removes it.`);
+    if (!removed.ok) throw new Error(`${removed.refusal.reason} The next rehearsal removes it.`);
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
       await removeTree(copiesDirectory(context, target));
       for (const kind of ['trial', 'backup', 'upgrade'])

@@ -35,6 +35,6 @@ test('the list of changes is empty only if nothing can have changed', () => {
 test('a container that was left out gives a warning only if it changed', () => {
   const warningsWithout = (name: string) =>
     passed(TRIAL, { ...SETTING, leftOut: new Map([[name, 'memory']]) }).warnings;
-  assert.match(warningsWithout('web')?.join() ?? '', /not tried on the copy: web \(for lack of memory\)/);
+  assert.match(warningsWithout('web')?.join() ?? '', /not rehearsed: web \(for lack of memory\)/);
   assert.equal(warningsWithout('worker'), undefined);
 });

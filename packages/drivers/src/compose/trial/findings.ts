@@ -21,7 +21,7 @@ export function untried(changed: readonly string[], because: string, advice?: st
     untried: bounded([because]).join(),
     containers: { replaced: bounded(changed), notes: [], hasOldSurvived: false },
   };
-  const warnings = [`This deployment was not tried on a copy: ${because}. ${advice}`];
+  const warnings = [`This deployment was not rehearsed: ${because}. ${advice}`];
   return { expectedGapMs: 0, programMs: 0, database, ...(advice !== undefined && { warnings }) };
 }
 
@@ -72,7 +72,7 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
       hasOldSurvived,
     },
   };
-  const warnings = missed.length === 0 ? [] : [`These changed, and were not tried on the copy: ${missed.join(', ')}.`];
+  const warnings = missed.length === 0 ? [] : [`These changed, and were not rehearsed: ${missed.join(', ')}.`];
   return {
     // If the old version breaks, every container stops.
     expectedGapMs: Math.ceil(SWITCH_MS + data.frozenMs + (breaksOld.length > 0 ? startMs : Math.max(0, changedMs))),

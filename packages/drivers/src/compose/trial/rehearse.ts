@@ -117,7 +117,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     return giveUp(
       trial,
       { kind: 'room', service: null, because, lastLines: [] },
-      'Raise that to have deployments tried.',
+      'Raise that to have deployments rehearsed.',
     );
   }
   const stillUnfit = memo.unfit.filter((name) => !shape.changed.includes(name));

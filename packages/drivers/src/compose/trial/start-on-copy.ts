@@ -17,7 +17,7 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
   onCopy(context, { target: release.target, data }, async (copy) => {
     const { target } = release;
     const failed = (because: string, lastLines: readonly string[] = []) => {
-      const reason = `Trying ${target} on a copy failed: ${because}.`;
+      const reason = `The rehearsal of ${target} failed: ${because}.`;
       return refused(refusal('rehearsal-failed', reason, { detail: { lastLines: [...lastLines] } }));
     };
     const prepared = await prepareProject(context, release, copy.placement, signal);

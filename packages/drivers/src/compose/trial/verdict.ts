@@ -66,7 +66,7 @@ const ALLOW_NETWORK = 'set network = true under [rehearsal] in the binding; the 
 
 /** What would let a copy start. */
 export function wayToTry({ kind }: Pick<StartFailure, 'kind'>, hasNetwork: boolean): string {
-  if (kind === 'room') return 'Give the machine more memory, swap or disk space to have deployments tried.';
+  if (kind === 'room') return 'Give the machine more memory, swap or disk space to have deployments rehearsed.';
   const grants = 'A copy gets no device, privilege or socket of the machine.';
   return hasNetwork
     ? grants
@@ -85,5 +85,5 @@ export function refusalOf(target: string, failure: StartFailure, hasNetwork: boo
   const mayNeedNetwork = !hasNetwork && (kind === 'late' || lacksNetwork(failure));
   const remedy = remedies[kind] + (mayNeedNetwork ? ` If it now needs the network to start, ${ALLOW_NETWORK}.` : '');
   const detail = { ...(service !== null && { service }), lastLines: [...lastLines] };
-  return refusal('migration-rehearsal-failed', `Trying ${target} on a copy failed: ${because}.`, { remedy, detail });
+  return refusal('migration-rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, { remedy, detail });
 }

@@ -113,7 +113,7 @@ test('I4, I5: a presence counts only with both signatures, rising, for this acti
     [/meant for fleet/, () => peer.presence({}, { header: { audience: { fleet: 'alpha', machine: 'far' } } })],
     [/is about act-other/, () => peer.presence({}, { header: { subject: 'act-other' } })],
     [/speaks for act-other/, () => peer.presence({ activation: 'act-other' })],
-    [/names epoch 2/, () => peer.presence({ epoch: 2 })],
+    [/names lease 2/, () => peer.presence({ epoch: 2 })],
     [/speaks for process 1/, () => peer.presence({ pid: 1 })],
     [/is no idunn.presence/, () => peer.presence({ more: 1 })],
   ];

@@ -147,7 +147,7 @@ class Channels implements ChannelDriver {
       this.#answerWithinMs,
     );
     if (answer?.epoch === epoch) return ok('delivered');
-    return refused(refusal('channel-silent', `Activation ${activation} did not confirm epoch ${epoch}.`));
+    return refused(refusal('channel-silent', `Activation ${activation} did not confirm lease ${epoch}.`));
   }
 
   close(activation: string): Promise<void> {

@@ -193,7 +193,7 @@ async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
     return [];
   const started = await start(trial, incumbent);
   if (started.ok) return [];
-  const because = started.refusal.reason.replace(/^Trying \S+ on a copy failed: |\.$/g, '');
+  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: |\.$/g, '');
   return [`the old build does not start on the migrated copy: ${because}`];
 }
 

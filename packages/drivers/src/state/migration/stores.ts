@@ -31,7 +31,7 @@ export async function whyNotFenced(
   const other = Object.values(rows.value).find(
     (row) => row.epoch !== epoch || (row.activation !== null && !overlap) || row.stateId !== state.stateId,
   );
-  return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under epoch ${other.epoch}`;
+  return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under number ${other.epoch}`;
 }
 
 interface MigratedStores {

@@ -213,12 +213,12 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
     return { outcome: 'loaded', reason: 'It has the files of a running database server, which may not fit together.' };
   if (started.ok) return { outcome: 'verified', reason: null };
   if (started.refusal.code !== 'rehearsal-failed') return unstarted(inWords(started.refusal));
-  const because = started.refusal.reason.replace(/^Trying \S+ on a copy failed: /, '');
+  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: /, '');
   const { lastLines, absent } = Object(started.refusal.detail) as Partial<Record<string, readonly string[]>>;
   if (absent !== undefined) return unstarted(`It needs another service: ${because}`);
   const output = lastLines?.length ? ` Its last output: ${lastLines.slice(-3).join(' | ').slice(-500)}` : '';
   if (network === true) {
-    const reason = `The app did not start without the network and local sockets, which a trial never gets: ${because}`;
+    const reason = `The app did not start without a network and local sockets, which a test restore lacks: ${because}`;
     return { outcome: 'loaded', reason: `${reason}${output}` };
   }
   return { outcome: 'failed', reason: `The app does not start on it: ${because}${output}`, isUnfit: true };

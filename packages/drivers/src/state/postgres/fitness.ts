@@ -135,9 +135,9 @@ async function whyLoginUnfit(db: StateDatabase, { name }: LoginRole): Promise<st
     const expected = `${name} as ${db.name} in ${db.name}`;
     if (found?.who === expected) return null;
     const address = pooler ?? addressOf(db.admin);
-    return `A trial login at ${address} became ${found?.who}, not ${expected}. So no fence would hold there.`;
+    return `A test login at ${address} became ${found?.who}, not ${expected}. So no fence would hold there.`;
   } catch (error) {
-    if (error instanceof SqlError) return `A trial role cannot log in to ${error.message}.`;
+    if (error instanceof SqlError) return `A test role cannot log in to ${error.message}.`;
     throw error;
   }
 }

@@ -86,7 +86,7 @@ async function copyToFile({ state }: StateDatabase, files: LeasePort, request: S
   if (from === undefined) return { kind: 'unknown', because: `${state.root} has no lease file` };
   if (placeOf(from, state.stateId, request) === 'to') return { kind: 'swapped' };
   if (from.epoch < request.to.epoch) return files.swap(state, { ...request, from });
-  return { kind: 'unknown', because: `the lease file in ${state.root} already has epoch ${from.epoch}` };
+  return { kind: 'unknown', because: `the lease file in ${state.root} already has lease ${from.epoch}` };
 }
 
 async function answerOf(db: StateDatabase, verdict: RowVerdict): Promise<Outcome<SwapAnswer>> {

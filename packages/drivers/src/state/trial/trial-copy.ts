@@ -65,7 +65,7 @@ async function makeTrialCopy(request: TrialRequest, context: CopyContext): Promi
   const trial = { isLimitStrict: limitBytes !== DEFAULT_COPY_LIMIT_BYTES, keepsLinks, ...overlayFor(request) };
   const copied = await makeCopy({ state, launch, limitBytes, trial }, path, context);
   const failed = (because: string): Outcome<never> =>
-    refused(refusal('rehearsal-failed', `Trying ${target} on a copy failed: ${because}.`));
+    refused(refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`));
   if (context.signal.aborted) return failed('it was withdrawn');
   switch (copied.kind) {
     case 'too-large': {

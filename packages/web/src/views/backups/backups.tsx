@@ -46,7 +46,7 @@ async function testRestore(target: string, file: string | undefined, report: Rep
   const copy = offsite && `Off-site copy: ${offsite.reason ?? offsite.outcome}`;
   return {
     tone: offsite?.outcome === 'failed' ? 'bad' : tone,
-    text: [`Restore test: ${result}.`, reason, ...notes, copy].join(' '),
+    text: [`Test restore: ${result}.`, reason, ...notes, copy].join(' '),
   };
 }
 
@@ -116,7 +116,7 @@ export default function Backups(props: TabProps) {
             'Why and which code',
             'Size',
             'Off-site copy',
-            'Restore test',
+            'Test restore',
             ...(mayChange ? ['Actions'] : []),
           ]}
         >
@@ -129,7 +129,7 @@ export default function Backups(props: TabProps) {
               </td>
               <td>{bytes(one.bytes)}</td>
               <td data-label="Off-site copy:">{offsiteText(one, listed.value)}</td>
-              <td className="wide" data-label="Restore test:">
+              <td className="wide" data-label="Test restore:">
                 <Trial trial={one.trial} />
               </td>
               {mayChange && (

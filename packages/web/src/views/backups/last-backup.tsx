@@ -74,7 +74,7 @@ function BackupFacts(props: TabProps) {
     Taken: newest ? <Ago at={newest.takenAt} /> : <Tag tone="warn">never</Tag>,
     'Off-site copy': newest && listed.ok && offsiteText(newest, listed.value),
     ...loss,
-    'Restore test': (
+    'Test restore': (
       <>
         <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of an older backup)'}
       </>

@@ -31,7 +31,7 @@ function Editor({ loaded, live }: Readonly<{ loaded: StoredProject; live: string
   }
 
   return (
-    <Section title="Compose file" hint="Idunn tries a change on a copy of the data before it goes live.">
+    <Section title="Compose file" hint="Idunn rehearses a change on a copy of the data before it goes live.">
       <form className="stack" onSubmit={(event) => void submit(() => save(event))}>
         {live !== commit && <p className="notice warn">This is the newest version, and it is not live.</p>}
         {texts.map(({ path, text }) => (

@@ -60,9 +60,7 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
         <h3 className="row">
           <Shape health="unhealthy" />
           <Subject name={subject} />
-          <span className="tag bad" title={code}>
-            {incidentTitle(code)}
-          </span>
+          <span className="tag bad">{incidentTitle(code)}</span>
         </h3>
         <span className="muted">
           for <Ago at={since} bare />, since {dateTimeText(since)}
@@ -106,9 +104,7 @@ function Over({ openIds }: { readonly openIds: string | null }) {
                 <Subject name={subject} />
               </td>
               <td>
-                <span className="tag" title={code}>
-                  {incidentTitle(code)}
-                </span>
+                <span className="tag">{incidentTitle(code)}</span>
               </td>
               <td className="wide">
                 <Prose text={abridged(detail)} />

@@ -52,7 +52,7 @@ export function Release({ id }: { readonly id: string }) {
             }}
           />
           <p className="muted">
-            These are the records. <code>idunn verify {sealed.target}</code> checks the admitted release against them.
+            These are the records. <code>idunn verify {sealed.target}</code> checks the live release against them.
           </p>
         </section>
       </div>

@@ -1,6 +1,6 @@
 import type { TransactionAnswer } from '@idunn/client';
 import { type DeploymentStep, seconds } from '@idunn/client/steps';
-import { abridged } from '@idunn/client/words';
+import { abridged, shownStep } from '@idunn/client/words';
 import { useNow } from '../../clock.ts';
 import { useIsStale } from '../../live/index.ts';
 import { LogView } from '../logs/log-view.tsx';
@@ -52,7 +52,10 @@ export const Steps = ({ tx, steps, doing, mayReadLogs }: StepsProps) => (
         <li key={name}>
           <Disclosure summary={head} isOpen={state === 'running' && process === undefined}>
             {output.length > 0 && (
-              <Output lines={output.map(({ step, text }) => `${step}: ${abridged(text)}`)} label={`Log of ${name}`} />
+              <Output
+                lines={output.map(({ step, text }) => `${shownStep(step)}: ${abridged(text)}`)}
+                label={`Log of ${name}`}
+              />
             )}
             {process && <LogView target={tx.target} label={`Output of ${name}`} query={{ ...timesOf(tx), process }} />}
           </Disclosure>

@@ -130,7 +130,7 @@ test('I5: a grant of another epoch or activation opens nothing, and the right on
   assert.equal(codeOf(await bench.driver.openGate(handle, { epoch: 1 })), 'gate-stays-closed', 'the other is named');
   await bench.grant(handle, 2);
   const wrong = await bench.driver.openGate(handle, { epoch: 1 });
-  assert.match(wrong.ok ? '' : wrong.refusal.reason, /names act-\w+ at epoch 2/);
+  assert.match(wrong.ok ? '' : wrong.refusal.reason, /names act-\w+ with lease 2/);
   const observed = await bench.driver.observe(handle, RELEASE);
   assert.equal(observed.kind === 'seen' && observed.value.gate, 'waiting');
   must(await bench.driver.openGate(handle, { epoch: 2 }));
@@ -145,7 +145,7 @@ test('I1: a launcher that was stopped when its grant came reads the row once it 
   await bench.grant(other, 2);
   process.kill(handle.identity.pid, 'SIGCONT');
   const opened = await opening;
-  assert.match(opened.ok ? 'open' : opened.refusal.reason, /names act-\w+ at epoch 2/);
+  assert.match(opened.ok ? 'open' : opened.refusal.reason, /names act-\w+ with lease 2/);
   assert.equal(await runs(bench, handle), 0);
 });
 

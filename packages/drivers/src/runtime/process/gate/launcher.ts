@@ -94,7 +94,7 @@ function namedByRow(epoch: number): string | null {
     database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
     const { stateId, activation, epoch: at } = database.prepare(READ_ROW).get() ?? {};
     if (stateId === orders.stateId && activation === orders.activation && at === epoch) return null;
-    return `the lease row names ${String(activation ?? 'nobody')} at epoch ${String(at)}`;
+    return `the lease row names ${String(activation ?? 'nobody')} with lease ${String(at)}`;
   } finally {
     database.close();
   }

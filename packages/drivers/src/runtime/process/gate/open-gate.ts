@@ -38,7 +38,7 @@ export async function openGate(handle: ProcessHandle, epoch: number, context: Ga
   const opened = await openedFor(context.files);
   return opened === epoch
     ? ok('open')
-    : refused(refusal('gate-opened-otherwise', `The gate of ${handle.activation} was opened for epoch ${opened}.`));
+    : refused(refusal('gate-opened-otherwise', `The gate of ${handle.activation} was opened for lease ${opened}.`));
 }
 
 /** Waits until it is known whether the process is still the launcher or already the program. */

@@ -18,6 +18,6 @@ export function keptToCopy(
   const way =
     ways.find((found) => found !== null) ?? (naming === undefined ? null : `the secret ${naming.name} holds its path`);
   if (way === null) return ok('kept');
-  const reason = `${target} was not tried: it would reach its live state, because ${way}. ${unconfined}`;
+  const reason = `${target} was not started on a copy: it would reach its live state, because ${way}. ${unconfined}`;
   return refused(refusal('rehearsal-exposed', reason));
 }

@@ -207,7 +207,7 @@ test('I7: without a sandbox a program is tried only when all that it is given le
   for (const more of exposed) {
     const answer = await bench.rehearse(await bench.program('service', more), http('/'));
     assert.equal(codeOf(answer), 'rehearsal-exposed');
-    assert.match(answer.ok ? '' : answer.refusal.reason, /was not tried.*Bubblewrap is not installed/);
+    assert.match(answer.ok ? '' : answer.refusal.reason, /was not started.*Bubblewrap is not installed/);
   }
   const args = [port, { parts: [{ literal: 'file:' }, slot] }];
   assert.equal(codeOf(await bench.rehearse(await bench.program('service', { args }), http('/', 'starts 1'))), 'ok');

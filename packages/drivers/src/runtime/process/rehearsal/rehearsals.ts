@@ -276,7 +276,7 @@ const WITHDRAWN = 'it was withdrawn';
 const NO_VERDICT = 'it ended without a verdict';
 
 const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
-  refusal('rehearsal-failed', `Trying ${target} on a copy failed: ${because}.`, detail === undefined ? {} : { detail });
+  refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
 
 const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
 

@@ -1,0 +1,10 @@
+const INTERNAL_TERMS = /\b(?:Expected|Present|[Ee]pochs?|[Aa]dmitted|[Gg]ranted|_fleet)\b/;
+
+/** Whether a text has a term of the engine, which people should meet only where they ask for details. */
+export const hasInternalTerm = (text: string): boolean => INTERNAL_TERMS.test(text);
+
+/** A refusal's code for people. A released code cannot be renamed, so one with such a term is left to the details. */
+export const shownCode = (code: string): string => (hasInternalTerm(code) ? 'refused' : code);
+
+/** The name of a progress event's step for people. The events call a Compose project's rehearsal `trial`. */
+export const shownStep = (step: string): string => (step === 'trial' ? 'rehearsal' : step);
