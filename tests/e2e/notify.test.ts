@@ -57,7 +57,7 @@ test('a channel is added from a laptop, told of incidents and deployments, and r
     const mistyped = await fleet.idunn('notify', url);
     assert.deepEqual([mistyped.code, mistyped.err.includes(SECRET)], [2, false]);
     await says('notify add --deployments', /HTTP 200\nAdded mattermost\. It gets incidents and deployments/, url);
-    await posted(/\] ghostlight: [^]*stop-unreadable[^]*What to do: /);
+    await posted(/ghostlight: A freeze or hold cannot be read[^]*idunn open ghostlight[^]*What to do: /);
     await rm(freeze);
     await posted(/Resolved: ghostlight/);
   });
@@ -65,23 +65,34 @@ test('a channel is added from a laptop, told of incidents and deployments, and r
   await t.test('a deployment is announced with its commit, and a failed one with the commit it tried', async () => {
     const good = await fleet.commit({ 'NOTES.md': 'one' }, 'Greet @channel');
     assert.equal((await fleet.up('ghostlight')).code, 0);
-    await posted(new RegExp(`ghostlight: deployed[^]*Commit: ${good.slice(0, 7)} Greet @channel`));
+    await posted(new RegExp(`ghostlight: Deployed[^]*Commit: ${good.slice(0, 7)} Greet @channel`));
     const bad = await fleet.commit({ 'src/main.js': 'throw new Error("no template");' }, 'Break it');
     assert.notEqual((await fleet.up('ghostlight')).code, 0);
     await posted(
-      new RegExp(`deployment failed[^]*Error: no template[^]*Commit: ${bad.slice(0, 7)} Break it[^]*What to do: `),
+      new RegExp(`Deployment failed.*\\n\\nError: no template[^]*Commit: ${bad.slice(0, 7)} Break it[^]*What to do: `),
     );
   });
 
   await t.test('a failure that nobody followed is one notice, about the commit that was tried', async () => {
-    const bad = await fleet.commit({ 'src/main.js': 'process.exit(4);' }, 'Break it again');
+    const bad = await fleet.commit({ 'src/main.js': 'throw new Error("no menu");' }, 'Break it again');
     await fleet.idunn('up', 'ghostlight', '--detach');
-    await posted(new RegExp(`Commit: ${bad.slice(0, 7)} Break it again[^]*\\(deployment-failed\\)`));
+    await posted(new RegExp(`\\n\\nError: no menu[^]*Commit: ${bad.slice(0, 7)} Break it again[^]*Reported: `));
     // Announcements keep their order, so this one follows any about the failure.
     await fleet.commit({ 'src/main.js': main }, 'Mend it');
     await fleet.up('ghostlight');
-    await posted(/deployed[^]*Mend it/);
+    await posted(/Deployed[^]*Mend it/);
     assert.equal(posts.filter((one) => one.includes('Break it again') && !one.includes('Closed')).length, 1);
+  });
+
+  await t.test('an app that keeps crashing is quoted', async () => {
+    const marker = join(fleet.work, 'crash');
+    const exists = `process.getBuiltinModule('fs').existsSync(${JSON.stringify(marker)})`;
+    const crash = `const crash = () => { if (${exists}) throw new RangeError('no seats'); };`;
+    await fleet.commit({ 'src/main.js': `${crash} crash(); setInterval(crash, 100).unref();\n${main}` }, 'Count seats');
+    assert.equal((await fleet.up('ghostlight')).code, 0);
+    await writeFile(marker, '');
+    await posted(/ghostlight: The app .*\n\nLast error in its log: RangeError: no seats[^]*choose Logs/);
+    await rm(marker);
   });
 
   await t.test('a backup of the fleet brings it back, and no log or history has its URL', async () => {

@@ -87,7 +87,7 @@ export const part: Part = {
       return told;
     }
     await publish(serving(2));
-    const good = await night(1, 'deployed');
+    const good = await night(1, 'Deployed');
     const afterGood = await get('/');
     await publish(BROKEN);
     const broken = await night(2, 'failed');

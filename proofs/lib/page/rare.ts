@@ -5,7 +5,7 @@ import { axe } from './browser.ts';
 
 const MARKUP = '<b>Größe</b>';
 const SHOWN = [
-  'Disk low for',
+  'A disk is nearly full for',
   'all services frozen by ada',
   MARKUP,
   'bindings/blog.toml:3:1',

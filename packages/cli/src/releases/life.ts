@@ -47,7 +47,8 @@ export const admit = (environment: Environment, build: string, options: LifeOpti
     const seen = await at.client.life(build);
     if (!seen.ok) return refuse(environment, at.json, seen.refusal);
     const request = { reason: options.reason, generation: seen.value.generation, ...expectOf(options) };
-    return show(at, at.client.changeLife(seen.value.build, 'admit', request), renderChange);
+    const changed = at.client.changeLife(seen.value.build, 'admit', request);
+    return show(at, changed, (life) => renderChange(life, at.style.isBrief));
   });
 
 /** `idunn release revoke BUILD --reason TEXT [--stop | --replace]`. Ctrl-C ends only the watching. */

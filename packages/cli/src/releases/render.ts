@@ -74,13 +74,16 @@ export const unseenLines = ({ unseen }: BuildLife): string[] =>
   unseen.map(({ target, waitsOn }) => printable(`${target} waits on ${waitsOn.replace(/\.$/, '')}.`));
 
 /** The result of a command, and what is left to do. */
-export const renderChange = (life: LifeAnswer): string[] => [...changeLines(life), ...unansweredLines(life)];
+export const renderChange = (life: LifeAnswer, isBrief: boolean = false): string[] => [
+  ...changeLines(life, isBrief),
+  ...unansweredLines(life),
+];
 
-function changeLines(life: LifeAnswer): string[] {
+function changeLines(life: LifeAnswer, isBrief: boolean): string[] {
   const { state, uses, replacing, unseen, sameSource, changed } = life;
   const build = `Build ${short(life.build)}`;
   if (replacing) return [`${build} is retired, and Idunn revokes it once no service serves it.`];
-  const word = style.isBrief && state === 'admitted' ? 'allowed' : state;
+  const word = isBrief && state === 'admitted' ? 'allowed' : state;
   const head = `${build} ${changed === false ? 'was already' : 'is'} ${word}.`;
   if (state === 'admitted') return [`${head} Nothing was started; idunn up or idunn rollback --to deploys it.`];
   const serving = uses.filter(({ role }) => role === 'serves').map(({ target }) => target);

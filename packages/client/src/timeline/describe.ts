@@ -1,5 +1,14 @@
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
-import { abridged, bytes, errorLineOf, incidentTitle, plural, span, withoutLaunchIds } from '../format.ts';
+import {
+  abridged,
+  bytes,
+  errorLineOf,
+  hasInternalTerm,
+  incidentTitle,
+  plural,
+  span,
+  withoutLaunchIds,
+} from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
 import { replayIn, wentWell } from '../steps/step-text.ts';
 
@@ -124,8 +133,11 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
 export function describe(
   first: HistoryEntryAnswer,
   group: readonly HistoryEntryAnswer[],
-  { what, outcome, transaction }: Happening,
+  happening: Happening,
 ): Description {
+  const { what, transaction } = happening;
+  // An outcome may end with a refusal's code.
+  const outcome = happening.outcome.replace(/: [a-z-]+$/, (code) => (hasInternalTerm(code) ? '' : code));
   const body = bodyOf(first);
   if (isWithdrawal(body['request']))
     return { title: `Asked to ${what.replace(/^rollout (\w+)/, '$1 the rollout')}`, tone: 'plain' };

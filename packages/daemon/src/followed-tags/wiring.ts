@@ -7,6 +7,7 @@ import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { fleetContainers } from '../machines/containers.ts';
 import type { Notify } from '../notify/compose.ts';
+import { imageCheckMessage } from '../notify/message.ts';
 import { readServicePlan } from '../records.ts';
 import type { IdleProject } from './check.ts';
 import { TagFollower, type TagFollowerDeps } from './follower.ts';
@@ -51,13 +52,7 @@ export async function followTags(
       const { kind } = await store.commit({ mutations: [{ key: keyOfTags(next.target), expect: 'any', next }] });
       if (kind !== 'committed') throw new StoreFault('store-write-failed', kind);
     },
-    onFailure: (target, { reason, remedy }) =>
-      notify.tellPeople({
-        title: `[${fleet.last.fleet.id}] ${target}: the check for new images failed`,
-        detail: reason,
-        footer: [`What to do: ${remedy} Idunn checks again tomorrow.`],
-        isUrgent: false,
-      }),
+    onFailure: (target, why) => notify.tellPeople(imageCheckMessage(fleet.last.fleet.id, target, why)),
     onFault: (err) => log.warn({ err, part: 'follow-tags' }, 'the tags were not checked'),
   };
   const records = (await recordsOf(store, TAGS_KIND, null)).map(({ value }) => tagsSchema.parse(value));

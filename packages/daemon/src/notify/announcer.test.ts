@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { EngineEvent, TransactionView } from '@idunn/authority';
+import { hasInternalTerm } from '@idunn/client/words';
 import { FakeTime } from '@idunn/kernel/testing';
 import { announcer, INCIDENT_WAIT_MS } from './announcer.ts';
 
@@ -18,7 +19,7 @@ function bench() {
     triedCommit: async () => 'b'.repeat(40),
     subjectOf: (_target, commit) => `Change ${commit[0]}`,
     redact: async (_target, text) => text.replace('sesame', '***'),
-    announce: ({ title, detail, footer }) => said.push([title, detail, ...footer].join('|')),
+    announce: ({ title, detail, place, footer }) => said.push([title, detail, place.path, ...footer].join('|')),
     log: (text) => assert.fail(text),
   });
   const target = 'shop';
@@ -60,9 +61,24 @@ test('deployments are announced in order, a failure with the commit that was tri
   assert.equal(said.length, 2);
   assert.match(
     said[0] ?? '',
-    /shop: the deployment failed\|\*\*\* is wrong\nTypeError\|Commit: bbbbbbb Change b\|.*do: Fix it/,
+    /^shop: Deployment failed \[home\]\|TypeError\n\*\*\* is wrong\|\S+=deploy\|Commit: bbbbbbb Change b\|.*do: Fix it/,
   );
-  assert.equal(said[1], '[home] shop: deployed|Took 5 s.|Commit: aaaaaaa Change a|By: ada');
+  assert.equal(
+    said[1],
+    'shop: Deployed [home]|Took 5 s.|/services/shop?transaction=deploy|Commit: aaaaaaa Change a|By: ada',
+  );
+});
+
+test('every end of a deployment or rollback is announced in plain words', async () => {
+  for (const kind of ['deploy', 'rollback']) {
+    for (const outcome of ['admitted', 'rejected', 'aborted', 'expired', 'rolled-back']) {
+      const { said, end, settle } = bench();
+      end(kind, outcome, 100);
+      await settle();
+      assert.match(said.join(), /^shop: (?:Deploy|Roll)/);
+      assert.deepEqual(said.filter(hasInternalTerm), []);
+    }
+  }
 });
 
 test('an incident takes the place of one announcement, but not of a later or an unrelated one', async () => {

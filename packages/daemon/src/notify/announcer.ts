@@ -1,12 +1,14 @@
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
+import { nameOfActor, withoutIds } from '@idunn/client/timeline';
+import { errorLineOf, remedyFor, withoutOutput } from '@idunn/client/words';
 import { pause, type Timers } from '@idunn/kernel';
-import { commitText, type Message, type SubjectOf } from './message.ts';
+import { commitText, type Message, type SubjectOf, titleOf } from './message.ts';
+import { deploymentPlace } from './page-link.ts';
 
 /** How long bad news waits for an incident about the same deployment. */
 export const INCIDENT_WAIT_MS = 15_000;
 /** How many incidents about deployments are remembered. */
 const RECENT_LIMIT = 256;
-const LOG_LINES = 10;
 /** The incidents that already tell how a deployment ended. */
 const ABOUT_DEPLOYMENT = /^(?:deployment-failed|deployment-rolled-back|operator-required|rollout-aborted)$/;
 const ANNOUNCED = /^(?:admitted|rejected|aborted|expired|rolled-back)$/;
@@ -21,6 +23,10 @@ interface AnnouncerParts {
   readonly announce: (message: Message, actor: string) => void;
   readonly log: (text: string) => void;
 }
+
+/** The app's own error, and then what Idunn saw. The page has the rest of the output. */
+const failureText = (refusal: Parameters<typeof errorLineOf>[0]): string =>
+  [errorLineOf(refusal), withoutIds(withoutOutput(refusal.reason))].filter(Boolean).join('\n');
 
 /** Returns the listener that announces each ended deployment and rollback, in order, unless an incident reports it. */
 export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
@@ -45,17 +51,18 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
     }
     const { actor, reason } = view;
     const revision = isLive ? result.revision : ((await triedCommit(transaction)) ?? null);
-    const [noun, done] = view.kind === 'deploy' ? ['deployment', 'deployed'] : ['rollback', 'rolled back'];
+    const [failed, done] =
+      view.kind === 'deploy' ? ['Deployment failed', 'Deployed'] : ['Rollback failed', 'Rolled back'];
     const took = `Took ${Math.ceil(result.durationMs / 1_000)} s.${reason === undefined ? '' : ` Reason: ${reason}`}`;
-    const { log: ofStart, lastLines = ofStart } = Object(result.refusal?.detail) as Record<string, unknown>;
-    const output = Array.isArray(lastLines) ? lastLines.slice(-LOG_LINES) : [];
+    const { refusal } = result;
     const message = {
-      title: `[${fleet}] ${target}: ${isLive ? done : `the ${noun} failed`}`,
-      detail: await redact(target, [result.refusal?.reason ?? took, ...output].join('\n')),
+      title: titleOf(fleet, target, isLive ? done : failed),
+      detail: await redact(target, refusal ? failureText(refusal) : took),
+      place: deploymentPlace(target, transaction),
       footer: [
         ...(revision === null ? [] : [`Commit: ${commitText(revision, subjectOf(target, revision))}`]),
-        `By: ${actor}`,
-        ...(isLive ? [] : [`What to do: ${result.refusal?.remedy ?? ''} For more, run idunn inspect ${transaction}`]),
+        `By: ${nameOfActor(actor)}`,
+        ...(refusal ? [`What to do: ${remedyFor(target, refusal.remedy)}`] : []),
       ],
       isUrgent: false,
     };

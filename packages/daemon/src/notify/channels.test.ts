@@ -20,6 +20,7 @@ import { notifyChecks } from './checks.ts';
 import { createNotifiers } from './notifiers.ts';
 
 const LIMIT = { timeout: 30_000 };
+const LINK = 'https://idunn.example.org/services/shop?tab=log';
 const HOSTILE =
   '``` @everyone @channel <!here> <@U123> *bold* [x](http://x.example) ```\r\nBcc: eve@example.org\n\n\u001b[31m';
 
@@ -51,13 +52,14 @@ async function bench(t: TestContext, files: readonly NotifierFile[] = [], direct
   const notifiers = createNotifiers({
     ...shared,
     engine: { untold: () => untold, noteTold: (id) => told.push(id) },
-    redact: async (_target, text) => text,
+    redact: async (_target, text) => text.replace('sesame', '***'),
+    appErrorOf: async () => ({ error: 'Error: sesame fails at redis://:hunter2@db' }),
     commitOf: async () => 'a'.repeat(40),
     log: (text) => logged.push(text),
   });
   const file = join(state, 'notify.json');
   const own = { file, notifiers, wallMs: () => 0, uid: process.getuid?.() ?? 0, freshId: () => 'inc-test' };
-  const channels = new Channels({ ...shared, ...own }, files);
+  const channels = new Channels({ ...shared, ...own, pageOrigin: async () => 'https://idunn.example.org' }, files);
   t.after(async () => {
     notifiers.stop();
     await channels.stop();
@@ -76,7 +78,9 @@ for (const kind of ['slack', 'discord', 'mattermost', 'telegram', 'ntfy'] as con
     await until(t, () => told.length === 1 || service.next.length > 0);
     const { text, live } = service.shown[1] ?? assert.fail();
     assert.deepEqual(live, []);
-    assert.match(text, /\[home\] shop: [^]*@everyone[^]*the\slast\sline\n\nCommit: bbbbbbb Fix b[^]*aaaaaaa Fix a/);
+    assert.match(text, /^\W*shop: The app keeps crashing \[home\]\n+.*Error: \*{3} fails at redis:\/\/:…@db\n/);
+    assert.match(text, /@everyone[^]*the\slast\sline\W+https:\S+\W+Commit: bbbbbbb Fix b[^]*aaaaaaa Fix a/);
+    assert.ok(text.replaceAll(/^```\n[^]*?\n```$/gm, '').includes(LINK), 'the link is in no code block');
     assert.match(text, /What to do: Read the log of shop\./);
     assert.ok(text.isWellFormed() && !/[\r\ufffd]/.test(text) && !text.includes('\u001b'));
   });
@@ -166,6 +170,21 @@ test('those of fleet.toml are listed and tested, but neither replaced nor remove
   assert.ok(notifyChecks(tested).every(({ verdict }) => verdict !== 'bad'));
   assert.match(reasonOf(await channels.remove('pager')), /belongs to fleet\.toml/);
   assert.match(reasonOf(await channels.add({ url: service.url, kind: 'heartbeat', name: 'pager' })), /fleet\.toml/);
+});
+
+test('a program gets the released fields, and beside them the summary, the error and the link', LIMIT, async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'idunn-channels-'));
+  const file = join(directory, 'notice.json');
+  const { notifiers, told } = await bench(t, [{ id: 'script', command: ['tee', file] }], directory);
+  notifiers.hear(incident(1));
+  await until(t, () => told.length === 1);
+  const { event: _event, transaction: _transaction, ...released } = incident(1);
+  assert.partialDeepStrictEqual(JSON.parse(await readFile(file, 'utf8')), {
+    ...released,
+    summary: 'shop: The app keeps crashing [home]',
+    error: 'Error: *** fails at redis://:…@db',
+    url: LINK,
+  });
 });
 
 test('no tenant reaches a channel, and of the page’s roles only operate does', async () => {

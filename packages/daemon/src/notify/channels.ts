@@ -3,9 +3,17 @@ import type { NotifierFile } from '@idunn/release';
 import type { AddChannelRequest, NotifyChannels } from '@idunn/schemas';
 import { destinationOf, masked, maskedAddress } from './address.ts';
 import { readChannels, type StoredChannel, writeChannels } from './channel-file.ts';
-import { type ChannelNotice, incidentMessage, oneLine, type SubjectOf, testMessage } from './message.ts';
+import {
+  type ChannelNotice,
+  incidentMessage,
+  type LinkedMessage,
+  oneLine,
+  type SubjectOf,
+  testMessage,
+} from './message.ts';
 import { DeliveryError, waitAfter } from './notifier.ts';
 import type { Notifiers } from './notifiers.ts';
+import { linkTo } from './page-link.ts';
 import { PATIENCE_MS, type WayDeps, wayOf } from './ways.ts';
 
 const CHANNELS_LIMIT = 16;
@@ -32,6 +40,8 @@ export interface ChannelParts extends WayDeps {
   readonly timers: Timers;
   readonly freshId: () => string;
   readonly subjectOf: SubjectOf;
+  /** Where a reader reaches the page without a relay, if anywhere. */
+  readonly pageOrigin: () => Promise<string | null>;
 }
 
 /** Every place that the daemon writes to: those of fleet.toml, and those that `idunn notify` adds and removes. */
@@ -124,12 +134,19 @@ export class Channels {
     return ok({ schema: 'idunn.notify/v1', channels: listed });
   }
 
+  async #messageOf(notice: ChannelNotice): Promise<LinkedMessage> {
+    const message = 'title' in notice ? notice : incidentMessage(notice, this.#parts.subjectOf);
+    // A notice about the record store must arrive although the domain cannot be read.
+    const origin = await this.#parts.pageOrigin().catch(() => null);
+    return { ...message, link: linkTo(message.place, origin) };
+  }
+
   #ofStored(stored: StoredChannel): Channel {
     const { name, kind, url, to, deployments, rejected: last = null } = stored;
     // A receiver gets the same requests as from a `[[notify]]`.
     if (kind === 'webhook') return { ...this.#ofFleetFile({ id: name, webhook: url }), last, stored };
     const send: Channel['send'] = async (notice, signal) => {
-      const message = 'title' in notice ? notice : incidentMessage(notice, this.#parts.subjectOf);
+      const message = await this.#messageOf(notice);
       return (await import('./send.ts')).send(stored, message, this.#parts.wallMs(), signal);
     };
     return { name, kind, url, address: maskedAddress(url, to), deployments, last, stored, send };
@@ -139,10 +156,12 @@ export class Channels {
     const { fleet, freshId, wallMs } = this.#parts;
     const way = wayOf(file, this.#parts);
     const send: Channel['send'] = async (notice, signal) => {
-      if (!('title' in notice)) return way.deliver(notice, signal);
+      const { title: summary, link } = await this.#messageOf(notice);
+      if (!('title' in notice)) return way.deliver({ ...notice, summary, ...link }, signal);
       // Its receiver knows only incidents, so a test is one that opens and closes.
       const about = { schema: 'idunn.notice/v1', fleet, target: '_fleet', code: 'test', remedy: 'Nothing.' } as const;
-      const test = { ...about, at: new Date(wallMs()).toISOString(), incident: freshId(), detail: notice.title };
+      const at = new Date(wallMs()).toISOString();
+      const test = { ...about, at, incident: freshId(), detail: summary, summary, ...link };
       await way.deliver({ ...test, state: 'opened' }, signal);
       return way.deliver({ ...test, state: 'closed' }, signal);
     };

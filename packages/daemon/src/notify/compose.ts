@@ -7,9 +7,11 @@ import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { TAGS_ACTOR } from '../followed-tags/record.ts';
 import { redactOn } from '../machines/redact.ts';
+import { originOf, readDomain } from '../page/domain-record.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { admittedOf, builtLast } from '../verify/dossier.ts';
 import { announcer } from './announcer.ts';
+import { appErrorOf } from './app-error.ts';
 import { Channels } from './channels.ts';
 import { notifyChecks } from './checks.ts';
 import type { Message } from './message.ts';
@@ -52,7 +54,18 @@ export async function composeNotify(
         : redactOn(drivers.hosts.on(engine.machineOf(target)), target, activation, text);
     },
   };
-  const notifiers = createNotifiers(shared);
+  const logsOf = (service: string) => drivers.hosts.on(engine.machineOf(service)).logs;
+  const notifiers = createNotifiers({
+    ...shared,
+    appErrorOf: (event) => appErrorOf({ ...shared, store, logsOf }, event),
+  });
+  // The settings answer, and not the page: the first notices leave before it listens.
+  async function pageOrigin(): Promise<string | null> {
+    const domain = await readDomain(store);
+    if (domain !== null) return originOf(domain);
+    const origin = context.fleet.last.fleet.page?.origin;
+    return origin ? new URL(origin).origin : null;
+  }
   const announce = announcer({
     ...shared,
     triedCommit: (id) => tried.of(id),
@@ -61,7 +74,7 @@ export async function composeNotify(
   });
   const file = join(directories.state, 'notify.json');
   const own = { file, notifiers, wallMs, uid: machine.user.uid, freshId: () => machine.ids.fresh('inc') };
-  const channels = new Channels({ ...shared, ...own }, files);
+  const channels = new Channels({ ...shared, ...own, pageOrigin }, files);
   const first = await channels.list();
   // The services matter more than this file, so the daemon starts without it.
   if (!first.ok) context.log.warn({ part: 'notify' }, first.refusal.reason);

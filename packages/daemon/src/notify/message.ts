@@ -1,10 +1,13 @@
 // The words of a notification for people, and how they are cut to a service's limit.
 import { stripVTControlCharacters } from 'node:util';
-import { type IncidentEvent, WHOLE_FLEET } from '@idunn/authority';
-import { catalogue } from '@idunn/kernel';
+import type { IncidentEvent } from '@idunn/authority';
+import { withoutIds } from '@idunn/client/timeline';
+import { incidentTitle, remedyFor } from '@idunn/client/words';
+import type { Refusal } from '@idunn/kernel';
+import { incidentPlace, type NoticeLink, type PagePlace, serviceOfTarget, tabPlace } from './page-link.ts';
 
-/** In UTF-8 bytes. Together they leave room for a detail within the smallest limit, Discord's 2,000. */
-const LIMITS = { title: 250, subject: 200, footer: 1_000 } as const;
+/** In UTF-8 bytes. The title and footer leave room for a detail within the smallest limit, Discord's 2,000. */
+const LIMITS = { title: 250, subject: 200, error: 400, footer: 1_000 } as const;
 
 /** The payload of a notification. It never contains a secret (F30). */
 export interface IncidentNotice
@@ -14,6 +17,15 @@ export interface IncidentNotice
   /** The commit that is live, if the incident is about a service that has one. */
   readonly commit?: string;
   readonly commitSubject?: string;
+  /** What happened to which app, as one line. */
+  readonly summary?: string;
+  /** The app's own error: that of the failed deployment, or else the last in its log. */
+  readonly error?: string;
+  /** The deployment that failed. */
+  readonly transaction?: string;
+  /** The place on the page. If the dashboard has no domain, `howToOpen` says what to type instead. */
+  readonly url?: string;
+  readonly howToOpen?: string;
 }
 
 export type ChannelNotice = IncidentNotice | Message;
@@ -21,47 +33,71 @@ export type ChannelNotice = IncidentNotice | Message;
 /** A notification for people. */
 export interface Message {
   readonly title: string;
-  /** The only part that is cut to fit. */
+  /** The app's own error, and then what Idunn saw. Only this part is cut to fit. */
   readonly detail: string;
+  readonly place: PagePlace;
   /** The commit, and what to do. */
   readonly footer: readonly string[];
   readonly isUrgent: boolean;
 }
+
+export type LinkedMessage = Message & { readonly link: NoticeLink };
 
 export type SubjectOf = (target: string, commit: string) => string | undefined;
 
 export const commitText = (commit: string, subject?: string): string =>
   `${commit.slice(0, 7)} ${oneLine(subject ?? '', LIMITS.subject)}`.trim();
 
+/** Says what happened to which app. The fleet's name comes last, because a phone shows only the beginning. */
+export const titleOf = (fleet: string, target: string, what: string): string =>
+  `${serviceOfTarget(target) ?? 'Server'}: ${what} [${fleet}]`;
+
+/** Hides the password of a URL. Idunn redacts only the secrets that it knows, and an app may log others. */
+const withoutPasswords = (text: string): string => text.replaceAll(/(:\/\/[^\s:/]*:)[^\s/]+@/g, '$1…@');
+
+/** The app's error for a notice. Redact it first, because a cut secret is no longer recognized. */
+export const errorText = (redacted: string): string => oneLine(withoutPasswords(redacted), LIMITS.error);
+
 export function incidentMessage(notice: IncidentNotice, subjectOf: SubjectOf): Message {
-  const { fleet, at, target, state, code, detail, remedy, commit, commitSubject } = notice;
-  const reason = (catalogue as Record<string, { reason: string } | undefined>)[code]?.reason ?? code;
-  const what = target === WHOLE_FLEET ? reason : `${target}: ${reason}`;
-  const advice = target === WHOLE_FLEET ? remedy : remedy.replaceAll(/\bSERVICE\b/g, target);
+  const { fleet, at, target, state, code, detail, remedy, error, transaction, commit, commitSubject } = notice;
+  const title = titleOf(fleet, target, incidentTitle(code));
   const isOpen = state === 'opened';
   // Such an incident also ends when another version goes live, which proves nothing about that one.
   const isReplaced = code.includes('deployment');
   // A loss is not mended when its incident ends.
   const ending = isReplaced || code === 'writes-lost' ? 'Closed' : 'Resolved';
-  const afterwards = isReplaced ? `Check the live version with idunn status ${target}.` : 'Nothing.';
+  const afterwards = isReplaced ? 'Check the live version with idunn status SERVICE.' : 'Nothing.';
   // An incident about a deployment names a commit that is not live.
   const named = detail.match(/(?<=\bcommit )[0-9a-f]{7,64}\b/i)?.find((id) => !commit?.startsWith(id));
+  // An error from the log may have another cause than the incident, so the notice says where it is from.
+  const own = error === undefined ? [] : [transaction === undefined ? `Last error in its log: ${error}` : error];
+  const account = withoutIds(error === undefined ? detail : detail.replace(/ It printed: .*$/, ''));
   return {
-    title: `[${fleet}] ${isOpen ? what : `${ending}: ${what}`}`,
-    detail: isOpen ? detail : `It was: ${detail}`,
+    title: isOpen ? title : `${ending}: ${title}`,
+    detail: isOpen ? [...own, account].join('\n') : `It was: ${account}`,
+    place: incidentPlace(notice),
     footer: [
       ...(named === undefined ? [] : [`Commit: ${commitText(named, subjectOf(target, named))}`]),
       ...(commit === undefined ? [] : [`Live commit: ${commitText(commit, commitSubject)}`]),
-      `${isOpen ? 'Reported' : 'Ended'}: ${at.slice(0, 16).replace('T', ' ')} UTC (${code})`,
-      `What to do: ${isOpen ? advice : afterwards}`,
+      `${isOpen ? 'Reported' : 'Ended'}: ${at.slice(0, 16).replace('T', ' ')} UTC`,
+      `What to do: ${remedyFor(serviceOfTarget(target) ?? target, isOpen ? remedy : afterwards)}`,
     ],
     isUrgent: isOpen,
   };
 }
 
+export const imageCheckMessage = (fleet: string, target: string, why: Pick<Refusal, 'reason' | 'remedy'>): Message => ({
+  title: titleOf(fleet, target, 'The check for new images failed'),
+  detail: why.reason,
+  place: tabPlace(target, 'overview'),
+  footer: [`What to do: ${remedyFor(target, why.remedy)} Idunn checks again tomorrow.`],
+  isUrgent: false,
+});
+
 export const testMessage = (fleet: string): Message => ({
-  title: `[${fleet}] Test message from Idunn`,
+  title: `Test message from Idunn [${fleet}]`,
   detail: 'Idunn will write here when a service or the server needs attention, and when that is over.',
+  place: { path: '/notifications', label: 'Notifications' },
   footer: [],
   isUrgent: false,
 });
@@ -84,10 +120,16 @@ function cut(text: string, limitBytes: number): string {
   return `${bytes.subarray(0, half).toString()} … ${bytes.subarray(-half).toString()}`.replaceAll('\ufffd', '');
 }
 
-/** The title as one line, and the rest. Joined by a blank line they have at most `limitBytes`. */
-export function fitted(message: Message, limitBytes: number): { readonly title: string; readonly body: string } {
+export const paragraphs = (...texts: readonly string[]): string => texts.filter(Boolean).join('\n\n');
+
+/** The parts of a message in their order. As paragraphs they have at most `limitBytes`. The link is never cut. */
+export function fitted(
+  message: LinkedMessage,
+  limitBytes: number,
+): Readonly<Record<'title' | 'detail' | 'link' | 'footer', string>> {
   const title = oneLine(message.title, LIMITS.title);
+  const link = 'url' in message.link ? message.link.url : printable(message.link.howToOpen);
   const footer = cut(printable(message.footer.join('\n')), LIMITS.footer);
-  const detail = cut(printable(message.detail), limitBytes - Buffer.byteLength(`${title}\n\n\n\n${footer}`));
-  return { title, body: `${detail}\n\n${footer}`.trim() };
+  const room = limitBytes - Buffer.byteLength([title, '', link, footer].join('\n\n'));
+  return { title, detail: cut(withoutPasswords(printable(message.detail)), room), link, footer };
 }

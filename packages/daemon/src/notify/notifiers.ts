@@ -2,7 +2,8 @@ import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import type { NotifierFile } from '@idunn/release';
 import { isLoopback } from './address.ts';
-import type { ChannelNotice, IncidentNotice, Message, SubjectOf } from './message.ts';
+import type { AppError } from './app-error.ts';
+import { type ChannelNotice, errorText, type IncidentNotice, type Message, type SubjectOf } from './message.ts';
 import { Notifier, type NotifyChannel } from './notifier.ts';
 import { readToken } from './secret-file.ts';
 import { readSigningKey } from './signing.ts';
@@ -71,6 +72,7 @@ export function createNotifiers(parts: {
   readonly redact: (target: string, text: string) => Promise<string>;
   readonly commitOf?: (target: string) => Promise<string | undefined>;
   readonly subjectOf?: SubjectOf;
+  readonly appErrorOf?: (event: IncidentEvent) => Promise<AppError>;
   /** Whether nobody is notified about this target. */
   readonly isMuted?: (target: string) => boolean;
   readonly log: (text: string) => void;
@@ -97,7 +99,14 @@ export function createNotifiers(parts: {
     if (gone !== null && !('title' in gone)) waiting.delete(idOf(gone));
   }
 
-  async function tell({ at, target, state, incident, code, detail, remedy }: IncidentEvent): Promise<void> {
+  async function redactedError(event: IncidentEvent): Promise<AppError> {
+    const { error, ...rest }: AppError = (await parts.appErrorOf?.(event)) ?? {};
+    const clean = error === undefined ? '' : await redact(event.target, error).catch(() => '');
+    return clean === '' ? rest : { ...rest, error: errorText(clean) };
+  }
+
+  async function tell(event: IncidentEvent): Promise<void> {
+    const { at, target, state, incident, code, detail, remedy } = event;
     if (waiting.has(idOf({ incident, state }))) return;
     if (parts.isMuted?.(target)) return engine.noteTold(incident, state);
     // Without notifiers, keep an opening for a notifier that is added later, but drop a closing.
@@ -106,7 +115,8 @@ export function createNotifiers(parts: {
     const commit = await commitOf?.(target).catch(() => undefined);
     const commitSubject = commit && subjectOf?.(target, commit);
     const live = { ...(commit && { commit }), ...(commitSubject && { commitSubject }) };
-    const about = { fleet, at, target, state, incident, code, detail: clean, remedy, ...live };
+    const own = await redactedError(event);
+    const about = { fleet, at, target, state, incident, code, detail: clean, remedy, ...live, ...own };
     const wanted = [...channels].filter(([, { codes }]) => wants(codes, code));
     if (wanted.length === 0) return engine.noteTold(incident, state);
     waiting.set(idOf(about), { rest: new Set(wanted.map(([id]) => id)), hasArrived: false });

@@ -3,7 +3,7 @@ import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { Socket } from 'node:net';
 import { type ChannelAddress, explained, isLoopback, loginOf } from './address.ts';
-import { fitted, type Message } from './message.ts';
+import { fitted, type LinkedMessage, paragraphs } from './message.ts';
 import { DeliveryError } from './notifier.ts';
 import { judgeAnswer, requestOf } from './services.ts';
 
@@ -11,7 +11,12 @@ const ANSWER_LIMIT = 8_192;
 const MAIL_LIMIT_BYTES = 32_768;
 
 /** Sends one message, and returns what came back. Follows no redirect, which would carry the secret elsewhere. */
-export async function send(to: ChannelAddress, message: Message, nowMs: number, signal: AbortSignal): Promise<string> {
+export async function send(
+  to: ChannelAddress,
+  message: LinkedMessage,
+  nowMs: number,
+  signal: AbortSignal,
+): Promise<string> {
   if (to.kind === 'mail') return sendMail(to, message, signal);
   const { url, headers, body } = requestOf(to, message);
   const method = body === null ? 'GET' : 'POST';
@@ -29,7 +34,7 @@ export async function send(to: ChannelAddress, message: Message, nowMs: number, 
   return judgeAnswer(to, { status: answer.statusCode ?? 0, headers: answer.headers, body: text }, nowMs);
 }
 
-async function sendMail({ url: address, to, from }: ChannelAddress, message: Message, signal: AbortSignal) {
+async function sendMail({ url: address, to, from }: ChannelAddress, message: LinkedMessage, signal: AbortSignal) {
   const { createTransport } = await import('nodemailer');
   const url = new URL(address);
   const login = url.username === '' ? null : loginOf(url);
@@ -46,7 +51,8 @@ async function sendMail({ url: address, to, from }: ChannelAddress, message: Mes
     ignoreTLS: isLoopback(url),
     ...(login !== null && { auth: login }),
   });
-  const { title: subject, body: text } = fitted(message, MAIL_LIMIT_BYTES);
+  const { title: subject, detail, link, footer } = fitted(message, MAIL_LIMIT_BYTES);
+  const text = paragraphs(detail, link, footer);
   const mail = { from: { name: 'Idunn', address: from ?? '' }, to: [...to], subject, text };
   try {
     signal.throwIfAborted();

@@ -1,7 +1,7 @@
 // The request that each service documents, and what its answers mean. The README has the sources.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ChannelAddress } from './address.ts';
-import { fitted, type Message } from './message.ts';
+import { fitted, type LinkedMessage, paragraphs } from './message.ts';
 import { DeliveryError } from './notifier.ts';
 
 export interface ServiceRequest {
@@ -11,30 +11,38 @@ export interface ServiceRequest {
   readonly body: string | null;
 }
 
-export function requestOf({ kind, url: address, to }: ChannelAddress, message: Message): ServiceRequest {
+export function requestOf({ kind, url: address, to }: ChannelAddress, message: LinkedMessage): ServiceRequest {
   const url = new URL(address);
   const json = (body: object) => ({ url, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
-  const whole = (limitBytes: number): string => Object.values(fitted(message, limitBytes)).join('\n\n');
   switch (kind) {
     case 'slack': {
-      const text = whole(4_000).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+      const whole = paragraphs(...Object.values(fitted(message, 4_000)));
+      const text = whole.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
       return json({ text, mrkdwn: false, unfurl_links: false, unfurl_media: false });
     }
     case 'discord':
       // Without `wait`, Discord also confirms a message that it has not saved.
       url.searchParams.set('wait', 'true');
-      return json({ content: codeBlock(whole(1_990)), allowed_mentions: { parse: [] } });
+      return json({ content: markdown(message, 1_980, codeBlock), allowed_mentions: { parse: [] } });
     case 'mattermost':
       // Only in code does Mattermost see no mentions, and it does not wrap code.
-      return json({ text: codeBlock(whole(3_990).replaceAll(/(?=.{101})(.{1,100}) /g, '$1\n')) });
+      return json({ text: markdown(message, 3_980, (text) => codeBlock(wrapped(text))) });
     case 'telegram': {
       // Telegram finds mentions, commands and links in plain text, but not in `pre`.
-      const text = whole(4_096);
-      return json({ chat_id: to[0], text, entities: [{ type: 'pre', offset: 0, length: text.length }] });
+      const { title, detail, link, footer } = fitted(message, 4_096);
+      const head = paragraphs(title, detail);
+      const text = paragraphs(head, link, footer);
+      const entities = [
+        { type: 'pre', offset: 0, length: head.length },
+        { type: 'pre', offset: text.length - footer.length, length: footer.length },
+      ].filter(({ length }) => length > 0);
+      return json({ chat_id: to[0], text, entities, link_preview_options: { is_disabled: true } });
     }
     case 'ntfy': {
-      const { title, body } = fitted(message, 4_000);
+      const { title, detail, link, footer } = fitted(message, 4_000);
+      const body = paragraphs(detail, link, footer);
       url.searchParams.set('title', title);
+      if ('url' in message.link && !url.searchParams.has('click')) url.searchParams.set('click', link);
       if (message.isUrgent && !url.searchParams.has('priority')) url.searchParams.set('priority', 'high');
       return { url, headers: { 'content-type': 'text/plain; charset=utf-8' }, body };
     }
@@ -44,6 +52,15 @@ export function requestOf({ kind, url: address, to }: ChannelAddress, message: M
       return { url, headers: {}, body: null };
   }
 }
+
+/** Only the link stays outside the code blocks, where it can be clicked. Its brackets prevent a preview. */
+function markdown(message: LinkedMessage, limitBytes: number, block: (text: string) => string): string {
+  const { title, detail, link, footer } = fitted(message, limitBytes);
+  const parts = [block(paragraphs(title, detail)), 'url' in message.link ? `<${link}>` : link];
+  return [...parts, ...(footer === '' ? [] : [block(footer)])].join('\n');
+}
+
+const wrapped = (text: string): string => text.replaceAll(/(?=.{101})(.{1,100}) /g, '$1\n');
 
 const codeBlock = (text: string): string => `\`\`\`\n${text.replaceAll('```', "'''")}\n\`\`\``;
 

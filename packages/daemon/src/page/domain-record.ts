@@ -27,6 +27,8 @@ type Store = Pick<RecordStore, 'get'>;
 export const readDomain = async (store: Store): Promise<DomainRecord | null> =>
   ((await store.get(DOMAIN_KEY))?.value ?? null) as DomainRecord | null;
 
+export const originOf = ({ name, listen }: DomainRecord): string => new URL(`https://${name}:${listen.port}`).origin;
+
 export const dashboardRoute = ({ name, listen, redirect }: DomainRecord): RouteContract => ({
   name: DASHBOARD,
   listen,

@@ -11,7 +11,7 @@ import { domainOf } from '../domains/name.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { listRecords } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import { DASHBOARD, DOMAIN_KEY, type DomainRecord, dashboardRoute, readDomain } from './domain-record.ts';
+import { DASHBOARD, DOMAIN_KEY, type DomainRecord, dashboardRoute, originOf, readDomain } from './domain-record.ts';
 import { listenForPage, type PageListener } from './listener.ts';
 import { type SessionStore, SUBJECT } from './sessions.ts';
 
@@ -23,8 +23,6 @@ export interface DashboardDeps {
   readonly host: Hosts['local'];
   readonly certificates: Pick<CertificateService, 'list' | 'follow'>;
 }
-
-const originOf = ({ name, listen }: DomainRecord): string => new URL(`https://${name}:${listen.port}`).origin;
 
 /** Keeps the dashboard's route in the router. Its one member is a loopback port of this daemon. */
 export function dashboardDomain(

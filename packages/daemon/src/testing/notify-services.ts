@@ -70,11 +70,16 @@ export const SERVICES: Readonly<Record<ServiceName, Service>> = {
   },
   telegram: {
     take(body) {
-      const { chat_id, text, entities: [pre] = [], parse_mode } = JSON.parse(body);
+      const { chat_id, text, entities = [], parse_mode } = JSON.parse(body);
+      const blocks: readonly { type: string; offset: number; length: number }[] = entities;
+      const isMisplaced = blocks.some(({ offset, length }) => length === 0 || offset + length > text.length);
       if (chat_id !== '-1001') return [400, { ok: false, description: 'Bad Request: chat not found' }];
       if (text.length > 4_096) return [400, { ok: false, description: 'Bad Request: message is too long' }];
-      if (parse_mode || pre?.length > text.length) return [400, { ok: false, description: 'can’t parse entities' }];
-      return { text, live: text.slice(pre?.type === 'pre' && pre.offset === 0 ? pre.length : 0).match(/@\w+/g) ?? [] };
+      if (parse_mode || isMisplaced) return [400, { ok: false, description: 'can’t parse entities' }];
+      const isCode = (at: number): boolean =>
+        blocks.some(({ type, offset, length }) => type === 'pre' && at >= offset && at < offset + length);
+      const mentions = [...String(text).matchAll(/@\w+/g)].filter(({ index }) => !isCode(index));
+      return { text, live: mentions.map(([mention]) => mention) };
     },
     taken: [200, { ok: true }],
     limited: [429, { ok: false, description: 'Too Many Requests', parameters: { retry_after: 30 } }],

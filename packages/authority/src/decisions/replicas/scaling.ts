@@ -94,7 +94,7 @@ function* give(
   return repeat(e, effect, options);
 }
 
-export function awaited(e: DeployEvidence, { replica, order, waitsOn }: FurtherReplica): Wait {
+export function awaited(e: DeployEvidence, { replica, waitsOn }: FurtherReplica): Wait {
   const what = `replica ${replica}${waitsOn === null ? '' : `: ${waitsOn.what}`}`;
   return wait(what, waitsOn?.remedy ?? 'it ends by itself', {
     untilMs: waitsOn?.untilMs ?? null,
