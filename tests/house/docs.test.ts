@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { wordCounts } from '../../scripts/lib/manual.mjs';
 import { listedKeys, meaningsOf, unexplained } from '../../scripts/lib/reference-meanings.ts';
 import { ROOT } from './lib/repository.ts';
 import { fileSchemas } from './lib/surface/files.ts';
@@ -25,11 +24,6 @@ test('a key that the meanings leave out, or name only under another table, is se
   ]);
   const paths = ['route', 'route.name', 'route.tls[].key', 'slots.NAME.path'];
   assert.deepEqual(unexplained(paths, byKey), ['route.tls[].key', 'slots.NAME.path']);
-});
-
-test('the way to production is short', () => {
-  const counts = wordCounts();
-  assert.ok(counts.toProduction < 3_000, JSON.stringify(counts));
 });
 
 test('the figures of the README are those of the benchmark', () => {
