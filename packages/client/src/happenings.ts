@@ -125,6 +125,8 @@ function summarize(entries: Entries): Summary {
       return { what: `rollout stage ${text(stage)}`, who: 'idunn', outcome: text(verdict), why: text(because) };
     }
     case 'exec.started':
+      if (body['onPage'] === true)
+        return { what: commandOf(body), outcome: last === first ? 'open' : closingOf(bodyOf(last)) };
       return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
     case 'job.asked':
     case 'job.ended':
@@ -259,13 +261,19 @@ function jobOf(entries: Entries): Summary {
   };
 }
 
-function commandOf({ command, withLease, container }: Body): string {
+function commandOf({ command, withLease, container, onPage }: Body): string {
+  if (onPage === true) {
+    const place = typeof container === 'string' ? `in ${container}` : '';
+    return words('terminal', place, withLease === true ? 'with write access' : '');
+  }
   const quoted = (Array.isArray(command) ? command : []).map((word) =>
     /^[\w@%+=:,./-]+$/.test(text(word)) ? text(word) : JSON.stringify(word),
   );
   const where = typeof container === 'string' ? `--container ${container}` : '';
   return words('exec', where, withLease === true ? '--with-lease' : '', words(...quoted) || '(shell)');
 }
+
+const closingOf = (end: Body): string => (end['outcome'] === 'refused' ? exitOf(end) : 'closed');
 
 const exitOf = (end: Body): string =>
   end['outcome'] === 'exited' ? `exit ${text(end['exitCode'])}` : withCode(text(end['outcome']), codeIn(end));

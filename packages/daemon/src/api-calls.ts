@@ -39,6 +39,7 @@ import { clusterChecks } from './clusters/views.ts';
 import { type DaemonContext, type DaemonHost, OBSERVER_TARGET } from './context.ts';
 import type { Drivers } from './drivers.ts';
 import { ExecRegistry } from './exec/registry.ts';
+import { runsAsRoot } from './exec/runs-as-root.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { appStatus, previewStatus, sourceStatus } from './fleet/apps.ts';
@@ -71,7 +72,7 @@ import { untriedGuard } from './try/untried.ts';
 import { upcoming } from './upcoming.ts';
 import { variableParts } from './variables/variables.ts';
 import { dossierAnswer } from './verify/answer.ts';
-import { admittedDossier, dossierOf, incarnationOf } from './verify/dossier.ts';
+import { admittedDossier, dossierOf, incarnationOf, servedLast } from './verify/dossier.ts';
 import { createVerifier } from './verify/verify.ts';
 
 /** The planner's warnings are no part of a plan, and its preview shows them. */
@@ -235,6 +236,7 @@ export function apiParts(
       return readLadder(ladder, machine.clock, (words) => runCommand(words, machine.account.environment));
     }),
     revisionOfLaunch: (activation) => revisionOfLaunch(context.store, activation),
+    lastServedPlan: async (target) => (await servedLast(store, target))?.plan,
     logs: {
       tail: (target, ...asked) => hostOf(target).logs.tail(target, ...asked),
       list: (target) => hostOf(target).logs.list(target),
@@ -254,6 +256,7 @@ export function apiParts(
       keepAwake: (target) => sleep.keepAwake(target),
       admitted: (target) => admittedDossier(store, target),
       whyNot: async (plan) => whyMachineRefuses(context, plan, 'exec') ?? engine.whyStateGone(plan.target, plan.state),
+      runsAsRoot: (plan, activation) => runsAsRoot(drivers.hosts, machine.user.uid, plan, activation),
       permit: (build) => engine.releases.permit(build),
       onFault: (fault) => context.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),

@@ -52,6 +52,8 @@ export const logLine = z.object({
   process: z.string(),
   /** Where the target has several. */
   replica: z.exactOptional(z.int()),
+  /** A `trace` continues an error. */
+  mark: z.exactOptional(z.enum(['error', 'trace', 'warning', 'health-check'])),
   /** The line was written between these two times. Nothing more exact is known. */
   writtenAfter: instant,
   writtenBefore: instant,
@@ -64,6 +66,8 @@ export const logEnd = z.object({
   activation: z.string(),
   /** A search reached its limit at this time, and read no later line. */
   stoppedAt: z.string().optional(),
+  /** The number of health checks that were left out. */
+  hiddenChecks: z.exactOptional(z.int()),
 });
 
 export const logLines = z.object({

@@ -45,6 +45,7 @@ export * from './session.ts';
 export * from './staging.ts';
 export * from './status.ts';
 export * from './stop.ts';
+export * from './terminal.ts';
 export * from './transaction.ts';
 export * from './try.ts';
 export * from './usage.ts';

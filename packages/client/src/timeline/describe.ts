@@ -166,6 +166,12 @@ export function describe(
         detail: outcome === 'asked' ? '' : outcome,
       };
     case 'exec.started':
+      if (body['onPage'] === true) {
+        const isRefused = bodyOf(group[0] ?? first)['outcome'] === 'refused';
+        return isRefused
+          ? { title: `Could not open a ${what}`, tone }
+          : { title: `Opened a ${what}`, tone, detail: outcome };
+      }
       return {
         title: what.replace(/^exec --container (\S+)/, 'In $1, ran').replace(/^exec/, 'Ran'),
         tone,

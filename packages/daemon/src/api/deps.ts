@@ -228,6 +228,7 @@ export interface ApiParts {
   ladder(): Promise<Outcome<LadderAnswer>>;
   readonly logs: LogReader;
   readonly revisionOfLaunch?: (activation: string) => Promise<string | undefined>;
+  readonly lastServedPlan?: (target: string) => Promise<Plan | undefined>;
   readonly changeStop: ChangeStop;
   readonly execs: ExecService;
   readonly secrets: SecretParts;

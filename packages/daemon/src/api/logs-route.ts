@@ -1,20 +1,24 @@
 import { once } from 'node:events';
+import { stripVTControlCharacters } from 'node:util';
 import { API_HEADER, API_VERSION, type LogEnd, type LogLine } from '@idunn/client';
-import type { TimedLine } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import { chooseLogs, type LogChoice } from '../logs/choose-logs.ts';
-import { isSearch, searchLog } from '../logs/search.ts';
+import { healthChecksOf } from '../logs/health-checks.ts';
+import { isOfError, type MarkedLine, markLines } from '../logs/marks.ts';
+import { isSearch, type Searchable, searchLog } from '../logs/search.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, type ParsedRequest, serving } from './serve.ts';
 
 const LINES_DEFAULT = 100;
+/** How far back a log is read for lines between the health checks. That is about eleven hours of checks. */
+const LINES_WITH_CHECKS = 20_000;
 
 /** `GET /v1/targets/:target/logs` and `…/logs/follow` for the main process, `…/logs/entries` for all. */
 export function logsRoutes(
   server: FastifyInstance,
-  parts: Pick<ApiParts, 'logs' | 'revisionOfLaunch' | 'requester'>,
+  parts: Pick<ApiParts, 'logs' | 'revisionOfLaunch' | 'lastServedPlan' | 'routes' | 'clock' | 'timers' | 'requester'>,
   knows: KnowsTarget,
   knowsAtHome: KnowsTarget,
 ): void {
@@ -45,16 +49,19 @@ export function logsRoutes(
     const chosen = await choose(target, asked.query);
     if (!chosen.ok) return chosen;
     const end: LogEnd = { schema: 'idunn.log-end/v1', target, activation: chosen.value.activation };
+    const plan = asked.query.hideChecks ? await parts.lastServedPlan?.(target) : undefined;
+    const isHealthCheck = plan === undefined ? null : healthChecksOf(plan, parts, asked.signal);
+    const last = isHealthCheck === null ? chosen.value.lines : LINES_WITH_CHECKS;
     const lines = parts.logs.read(
       target,
-      { ...chosen.value, ...(isSearch(asked.query) && { lines: null }) },
+      { ...chosen.value, lines: isSearch(asked.query) ? null : last },
       asked.signal,
     );
     const revisions = new Map<string, string | undefined>();
     return streamLog(
       asked,
       'application/x-ndjson',
-      searchLog<TimedLine>(lines, asked.query, ({ line, fromMs }) => ({ text: line, atMs: fromMs })),
+      searchLog<MarkedLine>(markLines(lines, isHealthCheck), asked.query, searchable),
       async (read) => {
         if (!Array.isArray(read)) return `${JSON.stringify({ ...end, ...read })}\n`;
         for (const { activation } of read) {
@@ -91,13 +98,21 @@ export async function streamLog<Item>(
   return null;
 }
 
-const entry = (target: string, { line, activation, process, replica, fromMs, toMs }: TimedLine): LogLine => ({
+const searchable = (line: MarkedLine): Searchable => ({
+  text: stripVTControlCharacters(line.line),
+  atMs: line.fromMs,
+  isError: isOfError(line),
+  isCheck: line.mark === 'health-check',
+});
+
+const entry = (target: string, { line, activation, process, replica, mark, fromMs, toMs }: MarkedLine): LogLine => ({
   schema: 'idunn.log-line/v1',
   target,
   line,
   activation,
   process,
   ...(replica === undefined ? {} : { replica }),
+  ...(mark && { mark }),
   writtenAfter: new Date(fromMs).toISOString(),
   writtenBefore: new Date(toMs).toISOString(),
 });

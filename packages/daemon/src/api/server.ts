@@ -5,6 +5,7 @@ import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } 
 import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { domainRoutes } from '../domains/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
+import { terminalRoutes } from '../exec/terminal-routes.ts';
 import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import { machineSetupRoutes } from '../machines/routes.ts';
@@ -217,6 +218,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
       (await parts.engine.target(target))?.static ? refused(hasNoProcess(target, command)) : knowsAtHome(target);
   logsRoutes(server, parts, knows, knowsProcess('idunn logs'));
   execRoutes(server, parts, knowsProcess('idunn exec'));
+  terminalRoutes(server, parts, knowsProcess('idunn exec'));
   secretsRoutes(server, parts, knows, knowsAtHome);
   variablesRoutes(server, parts, knowsAtHome);
   projectBindingRoutes(server, parts, knowsAtHome);

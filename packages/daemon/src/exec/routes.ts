@@ -1,15 +1,20 @@
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
-import { API_HEADER, API_VERSION, type DeepReadonly, type ExecEvent, type ExecInput } from '@idunn/client';
+import { API_HEADER, API_VERSION, type DeepReadonly, type ExecEvent } from '@idunn/client';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
-import type { ExecSession } from './service.ts';
+import { type ExecSession, sendInput } from './service.ts';
 
 /** The limit for one base64 chunk of input. */
-const INPUT_LIMIT_BYTES = 256 * 1024;
+export const INPUT_LIMIT_BYTES = 256 * 1024;
+export const EVENT_HEADERS = {
+  'content-type': 'application/x-ndjson',
+  connection: 'close',
+  [API_HEADER]: String(API_VERSION),
+};
 const schema = 'idunn.exec-event/v1';
 
 /**
@@ -54,7 +59,7 @@ export function execRoutes(
   serve('sendExecInput', { bodyLimit: INPUT_LIMIT_BYTES }, async ({ params: { run }, body }) => {
     const session = sessions.get(run);
     if (session === undefined) return refused(refusal('exec-unknown', `${run} does not run.`));
-    return ok({ taken: await give(session, body) });
+    return ok({ taken: await sendInput(session, body) });
   });
 }
 
@@ -69,18 +74,9 @@ async function tell(session: ExecSession, response: ServerResponse, over: AbortS
       }
     }
   };
-  const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: String(API_VERSION) };
-  response.writeHead(200, headers);
+  response.writeHead(200, EVENT_HEADERS);
   write({ schema, event: 'started', run: session.run, activation: session.activation, terminal: session.hasTerminal });
   const [end] = await Promise.all([session.ended, relay('stdout', session.stdout), relay('stderr', session.stderr)]);
   write({ schema, event: 'ended', ...end });
   response.end();
-}
-
-async function give(session: ExecSession, input: ExecInput): Promise<boolean> {
-  if (input.kind === 'stdin') return session.write(Buffer.from(input.data, 'base64'));
-  if (input.kind === 'end') session.endInput();
-  else if (input.kind === 'resize') session.resize(input);
-  else session.signal(input.signal);
-  return true;
 }

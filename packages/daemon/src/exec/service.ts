@@ -1,5 +1,5 @@
 import type { EngineApi, Requester } from '@idunn/authority';
-import type { ExecRequest } from '@idunn/client';
+import type { ExecInput, ExecRequest } from '@idunn/client';
 import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
 import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';
@@ -8,6 +8,7 @@ import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from '../verify/dossier.ts';
 import { databaseCommand } from './project-database.ts';
 import type { ExecRegistry } from './registry.ts';
+import { whyNoTerminal } from './terminal-reach.ts';
 
 /** The limit on concurrent commands. Each costs a Node process that supervises it. */
 export const EXEC_LIMIT = 16;
@@ -19,8 +20,20 @@ export interface ExecSession extends Omit<RunningExec, 'ended'> {
   readonly ended: Promise<{ readonly exitCode: number | null; readonly refusal: Refusal | null }>;
 }
 
+/** Returns false if the command takes no more input. */
+export async function sendInput(session: ExecSession, input: ExecInput): Promise<boolean> {
+  if (input.kind === 'stdin') return session.write(Buffer.from(input.data, 'base64'));
+  if (input.kind === 'end') session.endInput();
+  else if (input.kind === 'resize') session.resize(input);
+  else session.signal(input.signal);
+  return true;
+}
+
+/** `onPage` is set for the page's terminal. */
+type StartRequest = ExecRequest & { readonly onPage?: true };
+
 export interface ExecService {
-  start(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>>;
+  start(request: StartRequest, by: Requester): Promise<Outcome<ExecSession>>;
   /** Ends and records the commands that an earlier daemon left. Call it before the first `start`. */
   recover(): Promise<void>;
 }
@@ -36,6 +49,8 @@ export interface ExecDeps {
   readonly admitted: (target: string) => Promise<Dossier | null>;
   readonly keepAwake?: (target: string) => Promise<Outcome<Disposable>>;
   readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
+  /** Whether a service that is in no container runs as root. If omitted, it may. */
+  readonly runsAsRoot?: (plan: Dossier['plan'], activation: string) => Promise<boolean>;
   /** If omitted, no build is revoked. */
   readonly permit?: EngineApi['releases']['permit'];
   readonly onFault: (fault: unknown) => void;
@@ -46,8 +61,8 @@ export function createExecService(deps: ExecDeps): ExecService {
   const { registry, ids, hosts, engine, admitted, permit, onFault } = deps;
   let running = 0;
 
-  async function begin(request: ExecRequest, by: Requester): Promise<Outcome<ExecSession>> {
-    const { target, command, psql, mysql, withLease, terminal } = request;
+  async function begin(request: StartRequest, by: Requester): Promise<Outcome<ExecSession>> {
+    const { target, command, psql, mysql, withLease, terminal, onPage } = request;
     if (target === OBSERVER_TARGET) {
       const remedy = 'Run idunn status observer, or idunn logs observer.';
       return refused(refusal('exec-not-serving', 'The observer is a part of Idunn and takes no command.', { remedy }));
@@ -62,6 +77,9 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (away !== undefined) return refused(away);
     const { document, release } = dossier.body;
     const { activation } = document;
+    const runsAsRoot = async (): Promise<boolean> => (await deps.runsAsRoot?.(dossier.plan, activation)) ?? true;
+    const tooPowerful = onPage ? await whyNoTerminal(dossier.plan, runsAsRoot) : null;
+    if (tooPowerful !== null) return refused(tooPowerful);
     const { launch, state, machine } = dossier.plan;
     const project = projectOf(launch);
     if (request.container !== undefined && project === null) {
@@ -94,7 +112,8 @@ export function createExecService(deps: ExecDeps): ExecService {
     const permitted = permit?.(dossier.body.build);
     if (permitted?.ok === false) return permitted;
     const requires = permitted === undefined ? [] : [permitted.value];
-    await registry.begin({ run, subject: target, activation }, who, { command: words, withLease, ...where }, requires);
+    const recorded = { command: words, withLease, ...where, ...(onPage && { onPage }) };
+    await registry.begin({ run, subject: target, activation }, who, recorded, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal, ...where };
     const ofDatabase = inProject?.value ?? ((psql || mysql) && { psql: true as const });
     const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {

@@ -27,3 +27,10 @@ test('a search that reaches its limit says where it stopped', async () => {
   const long = Array.from<Line>({ length: SEARCHED_LINES_LIMIT }).fill(line(0, 'fine'));
   assert.equal(await found({ text: 'error' }, [long, ...LOG]), '1970-01-01T00:00:00.000Z');
 });
+
+test('hidden health checks are counted, and take no line’s place', async () => {
+  const check = { ...line(2, 'GET /'), isCheck: true };
+  const log = ReadableStream.from([[line(1, 'started'), check, check], 'end'] as const);
+  const all = await Array.fromAsync(searchLog<Line>(log, { hideChecks: true, lines: 1 }, (one) => one));
+  assert.deepEqual(all, [[line(1, 'started')], { hiddenChecks: 2 }]);
+});

@@ -3,11 +3,19 @@ import type { QueryOf } from '@idunn/schemas/calls';
 export const SEARCHED_LINES_LIMIT = 1_000_000;
 const MATCHES_DEFAULT = 1_000;
 
-type Search = QueryOf<'readAccessLog'>;
-/** An entry without a text marks missing lines, which may have matched. */
-type Searchable = { readonly atMs: number; readonly text?: string; readonly status?: number };
+type Search = QueryOf<'readAccessLog'> & Pick<QueryOf<'readLogs'>, 'errors' | 'hideChecks'>;
 
-export const isSearch = ({ text, until, status }: Search): boolean => (text ?? until ?? status) !== undefined;
+export interface Searchable {
+  readonly atMs: number;
+  /** An entry without a text marks missing lines, which may have matched. */
+  readonly text?: string;
+  readonly status?: number;
+  readonly isError?: boolean;
+  readonly isCheck?: boolean;
+}
+
+export const isSearch = ({ text, until, status, errors }: Search): boolean =>
+  errors === true || (text ?? until ?? status) !== undefined;
 
 /**
  * Yields the last matches of a log, then its end, then new matches. The text is no pattern, so it cannot stall the
@@ -17,16 +25,19 @@ export async function* searchLog<Entry extends object>(
   log: AsyncIterable<Entry | readonly Entry[] | 'end'>,
   search: Search,
   describe: (entry: Entry) => Searchable,
-): AsyncGenerator<Entry[] | { readonly stoppedAt?: string }> {
+): AsyncGenerator<Entry[] | { readonly stoppedAt?: string; readonly hiddenChecks?: number }> {
   const { until = Number.POSITIVE_INFINITY, lines = MATCHES_DEFAULT } = search;
   const [wanted = '', digits = ''] = [search.text?.toLowerCase(), search.status?.replaceAll('x', '')];
-  const matches = ({ atMs, text, status }: Searchable): boolean =>
-    atMs <= until && (text === undefined || (text.toLowerCase().includes(wanted) && `${status}`.startsWith(digits)));
-  let kept: Entry[] | null = isSearch(search) ? [] : null;
+  const matches = ({ atMs, text, status, isError = false }: Searchable): boolean =>
+    atMs <= until &&
+    (isError || search.errors !== true) &&
+    (text === undefined || (text.toLowerCase().includes(wanted) && `${status}`.startsWith(digits)));
+  let kept: Entry[] | null = isSearch(search) || search.hideChecks ? [] : null;
   let count = 0;
+  const end: { hiddenChecks?: number } = {};
   for await (const read of log) {
     if (read === 'end') {
-      yield* [kept ?? [], {}];
+      yield* [kept ?? [], end];
       kept = null;
       continue;
     }
@@ -37,9 +48,11 @@ export async function* searchLog<Entry extends object>(
     }
     for (const entry of entries) {
       const facts = describe(entry);
-      if (matches(facts) && kept.push(entry) > lines) kept.shift();
+      const isMatch = matches(facts);
+      if (isMatch && facts.isCheck) end.hiddenChecks = (end.hiddenChecks ?? 0) + 1;
+      else if (isMatch && kept.push(entry) > lines) kept.shift();
       if (++count < SEARCHED_LINES_LIMIT) continue;
-      return yield* [kept, facts.atMs > until ? {} : { stoppedAt: new Date(facts.atMs).toISOString() }];
+      return yield* [kept, facts.atMs > until ? end : { ...end, stoppedAt: new Date(facts.atMs).toISOString() }];
     }
   }
 }

@@ -78,6 +78,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/logs/follow': ofPath,
   'GET /v1/targets/:target/logs/entries': ofPath,
   'GET /v1/targets/:target/logs/access': ofPath,
+  // `exec/terminal-reach.ts` then refuses a shell that would reach the machine.
+  'POST /v1/targets/:target/terminals': only('container withLease columns rows'),
+  'POST /v1/targets/:target/terminals/:run': only('kind data columns rows bytes'),
   // A caller who may take a target down may do this too.
   'POST /v1/targets/:target/maintenance': ofPath,
   'GET /v1/verify/:target': ofPath,

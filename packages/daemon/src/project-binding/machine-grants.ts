@@ -6,8 +6,10 @@ import { admittedDossier } from '../verify/dossier.ts';
 import { hasNoRepository } from './stage.ts';
 
 /** All grants but root and ports. */
+export const reachesMachine = (grant: string): boolean => grant !== 'root' && !grant.startsWith('port:');
+
 export const machineGrantsOf = ({ compose }: Binding): readonly string[] =>
-  compose?.grants.filter((grant) => grant !== 'root' && !grant.startsWith('port:')) ?? [];
+  compose?.grants.filter(reachesMachine) ?? [];
 
 /** The page may have stored other versions before the grant was given, so it deploys only the live one again. */
 export async function whyNotFromPage(

@@ -191,6 +191,10 @@ const processes = {
     as: 'application/x-ndjson',
   }),
   sendExecInput: post('/v1/execs/:run', 'Send input to such a command', 'execInput', 'inputTaken'),
+  openTerminal: post('/v1/targets/:target/terminals', 'Open a shell for the page', 'terminalRequest', 'terminalEvent', {
+    as: 'application/x-ndjson',
+  }),
+  sendTerminalInput: post('/v1/targets/:target/terminals/:run', 'Send input to it', 'terminalInput', 'inputTaken'),
   listJobs: get('/v1/targets/:target/jobs', 'Scheduled jobs', 'jobs'),
   runJob: post('/v1/job-runs', 'Run a job now', 'jobRunRequest', 'jobRun'),
 };

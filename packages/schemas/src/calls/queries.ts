@@ -59,6 +59,10 @@ export const logsQuery = mainLogQuery.extend({
   until: time,
   /** Only lines, or paths of requests, that contain this text in any case. `lines` then counts the matches. */
   text: z.string().max(500).optional(),
+  /** Only errors and their stack traces. */
+  errors: z.stringbool('true or false').optional(),
+  /** Counts Idunn's passed health checks in place of the existing lines, and marks them among new ones. */
+  hideChecks: z.stringbool('true or false').optional(),
   follow: z.stringbool('true or false').optional(),
 });
 

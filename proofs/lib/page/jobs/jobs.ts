@@ -37,6 +37,7 @@ export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
   domains: () => import('./domains.ts'),
   timeline: () => import('./timeline.ts'),
+  terminal: () => import('./terminal.ts'),
   people: () => import('./people.ts'),
   settings: () => import('./settings.ts'),
   data: () => import('./data.ts'),

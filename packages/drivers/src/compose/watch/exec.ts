@@ -11,6 +11,7 @@ import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { chooseContainer } from './choose.ts';
 import { inspect, liveContainers, readJson } from './engine.ts';
+import { killLeftovers, TERMINAL_VARIABLE } from './exec-leftovers.ts';
 import { attachTo, outputsOf } from './exec-streams.ts';
 
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh'];
@@ -45,7 +46,10 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     AttachStdout: true,
     AttachStderr: true,
     Tty: terminal !== null,
-    ...(terminal && { Env: [`TERM=${terminal.type}`], ConsoleSize: [terminal.rows, terminal.columns] }),
+    ...(terminal && {
+      Env: [`TERM=${terminal.type}`, `${TERMINAL_VARIABLE}=${run}`],
+      ConsoleSize: [terminal.rows, terminal.columns],
+    }),
   };
   const path = `/containers/${chosen.value.Id}/exec`;
   const made = await readJson(context, { method: 'POST', path, body }, z.object({ Id: z.string() }));
@@ -73,7 +77,9 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     socket.destroy();
   }
   const ended = done.then(async (): Promise<ExecEnd> => {
-    const exitCode = await exitCodeOf(context, exec);
+    const state = await stateOnce(context, exec, ({ Running }) => !Running);
+    const exitCode = state?.ExitCode ?? null;
+    if (terminal !== null) await killLeftovers({ run, container: chosen.value.Id, session: state?.Pid || null });
     if (cause === null && KILLED.has(exitCode) && (await hasStopped(context, chosen.value.Id))) {
       ending.resolve((cause = 'service-stopped'));
     }
@@ -105,7 +111,12 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
 export async function clearProjectExec(context: ComposeContext, run: string): Promise<void> {
   const ticket = execTicket(context.directories.runtime, run);
   const exec = readOwnIfThere(ticket);
-  if (exec !== null) await signalExec(context, exec, 'SIGKILL');
+  if (exec !== null) {
+    const state = await stateOnce(context, exec, () => true);
+    await signalExec(context, exec, 'SIGKILL');
+    const session = state?.Running && state.Pid > 0 ? state.Pid : null;
+    if (state !== null) await killLeftovers({ run, container: state.ContainerID, session });
+  }
   await unlinkIfThere(ticket);
 }
 

@@ -1,5 +1,6 @@
+import type { LogLine } from '@idunn/client';
 import { useVirtualizer } from '@tanstack/react-virtual';
-import { memo, useCallback, useLayoutEffect, useRef } from 'react';
+import { memo, type ReactNode, useCallback, useLayoutEffect, useRef } from 'react';
 import { after, now } from '../../clock.ts';
 
 const LINE_PX = 18;
@@ -14,13 +15,15 @@ export interface ShownLine {
   readonly at: string;
   readonly source: string;
   readonly text: string;
+  readonly mark: LogLine['mark'];
 }
 
 let lastKey = 0;
-export const lineOf = (at: string, source: string, text: string): ShownLine => ({
+export const lineOf = (at: string, source: string, text: string, mark?: LogLine['mark']): ShownLine => ({
   key: ++lastKey,
   at,
   source,
+  mark,
   text: text.replaceAll(COLOURS, ''),
 });
 
@@ -39,18 +42,33 @@ export function lineBuffer(draw: (lines: readonly ShownLine[]) => void, signal: 
   };
 }
 
-const Row = memo(({ line: { at, source, text } }: { readonly line: ShownLine }) => (
-  <>
-    <span className="muted">
-      {DAY.format(new Date(at)) !== DAY.format(now()) && `${DAY.format(new Date(at))} `}
-      {TIME.format(new Date(at))} {source.padEnd(7)}
-    </span>{' '}
-    {text}
-  </>
-));
+function highlighted(text: string, searched: string): ReactNode {
+  if (searched === '') return text;
+  const pattern = new RegExp(`(${searched.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')})`, 'iu');
+  return text.split(pattern).map((piece, index) => (index % 2 === 0 ? piece : <mark key={index}>{piece}</mark>));
+}
+
+interface LinesProps {
+  readonly lines: readonly ShownLine[];
+  readonly label: string;
+  /** The text to highlight. */
+  readonly searched: string;
+}
+
+const Row = memo(
+  ({ line: { at, source, text }, searched }: { readonly line: ShownLine; readonly searched: string }) => (
+    <>
+      <span className="muted">
+        {DAY.format(new Date(at)) !== DAY.format(now()) && `${DAY.format(new Date(at))} `}
+        {TIME.format(new Date(at))} {source.padEnd(7)}
+      </span>{' '}
+      {highlighted(text, searched)}
+    </>
+  ),
+);
 
 /** Renders only the visible lines, and follows new ones while the user is scrolled to the end. */
-export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; readonly label: string }) {
+export function Lines({ lines, label, searched }: LinesProps) {
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   const lastTop = useRef(0);
@@ -82,8 +100,8 @@ export function Lines({ lines, label }: { readonly lines: readonly ShownLine[]; 
     >
       <div style={{ height: list.getTotalSize(), paddingTop: inSight[0]?.start, lineHeight: `${LINE_PX}px` }}>
         {inSight.map(({ index, key }) => (
-          <div key={key} ref={list.measureElement} data-index={index}>
-            {lines[index] && <Row line={lines[index]} />}
+          <div key={key} ref={list.measureElement} data-index={index} data-mark={lines[index]?.mark}>
+            {lines[index] && <Row line={lines[index]} searched={searched} />}
           </div>
         ))}
       </div>

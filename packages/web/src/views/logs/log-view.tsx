@@ -1,9 +1,11 @@
+import './logs.css';
 import type { AccessLine, LogEnd, LogLine, RefusalAnswer } from '@idunn/client';
 import { useEffect, useState } from 'react';
 import { request } from '../../api.ts';
 import { after } from '../../clock.ts';
 import { Empty } from '../../components/empty.tsx';
 import { counted, durationText, Refusal } from '../../components/index.ts';
+import { readJsonLines } from '../../json-lines.ts';
 import { useIsStale } from '../../live/index.ts';
 import { useIsVisible } from '../timeline/follow.ts';
 import { Lines, lineBuffer, lineOf, type ShownLine } from './lines.tsx';
@@ -15,13 +17,20 @@ type Entry = LogLine | LogEnd | AccessLine;
 
 function shown(entry: Entry): ShownLine[] {
   if ('line' in entry) {
+    if (entry.mark === 'health-check') return [];
     const source = [entry.revision?.slice(0, 7), entry.process, entry.replica].filter(Boolean).join(' ');
-    return [lineOf(entry.writtenBefore, source, entry.line)];
+    return [lineOf(entry.writtenBefore, source, entry.line, entry.mark)];
   }
   if ('dropped' in entry) return [lineOf(entry.at, '', `(${entry.dropped} requests were not logged)`)];
   if (!('path' in entry)) return [];
   const { at, status, method, host, path, durationMs, client } = entry;
-  return [lineOf(at, `${status} ${method}`, `${path}  ${durationText(durationMs)}  from ${client} to ${host}`)];
+  const text = `${path}  ${durationText(durationMs)}  from ${client} to ${host}`;
+  return [lineOf(at, `${status} ${method}`, text, status >= 500 ? 'error' : undefined)];
+}
+
+function checksIn(entry: Entry): number {
+  if (entry.schema === 'idunn.log-end/v1') return entry.hiddenChecks ?? 0;
+  return 'line' in entry && entry.mark === 'health-check' ? 1 : 0;
 }
 
 /** Returns `cut` if the connection broke off. */
@@ -32,14 +41,7 @@ async function readLog(
 ): Promise<RefusalAnswer | 'whole' | 'cut'> {
   const answer = await request(path, { signal });
   if (!answer.ok) return answer.refusal;
-  const reader = answer.value.body?.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ''; ; ) {
-    const chunk = await reader?.read().catch(() => null);
-    if (chunk?.value === undefined) return chunk ? 'whole' : 'cut';
-    const texts = (rest + chunk.value).split('\n');
-    rest = texts.pop() ?? '';
-    take(texts.map((text) => JSON.parse(text) as Entry));
-  }
+  return readJsonLines(answer.value, (entries) => take(entries as Entry[]));
 }
 
 interface LogViewProps {
@@ -56,6 +58,7 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
   const [lines, setLines] = useState<readonly ShownLine[] | null>(null);
   const [ended, setEnded] = useState<Awaited<ReturnType<typeof readLog>> | null>(null);
   const [stoppedAt, setStoppedAt] = useState<string>();
+  const [hiddenChecks, setHiddenChecks] = useState(0);
   const [isPaused, setPaused] = useState(false);
   const follows = !('until' in query);
   const search = new URLSearchParams({ ...query, lines: `${LINES}`, ...(follows && { follow: 'true' }) });
@@ -65,9 +68,12 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
     const gone = new AbortController();
     async function read(): Promise<void> {
       const add = lineBuffer(setLines, gone.signal);
+      let checks = 0;
       const end = await readLog(path, gone.signal, (entries) => {
         setEnded(null);
         add(entries.flatMap(shown));
+        for (const entry of entries) checks += checksIn(entry);
+        setHiddenChecks(checks);
         for (const entry of entries) if ('stoppedAt' in entry) setStoppedAt(entry.stoppedAt);
       });
       if (gone.signal.aborted) return;
@@ -94,6 +100,7 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
       <div className="row spread muted">
         {lines.length >= LINES ? `The last ${lines.length} lines` : counted(lines.length, 'line')}
         {ended === 'cut' ? ', then the connection broke off' : follows && isOn && ended === null && ', following'}
+        {hiddenChecks > 0 && ` · ${counted(hiddenChecks, 'health check')} hidden`}
         {follows && (
           <button type="button" className="small" onClick={() => setPaused(!isPaused)}>
             {isPaused ? 'Resume' : 'Pause'}
@@ -106,7 +113,7 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
           on.
         </p>
       )}
-      <Lines lines={lines} label={label} />
+      <Lines lines={lines} label={label} searched={query['text'] ?? ''} />
     </>
   );
 }

@@ -1,4 +1,3 @@
-import './logs.css';
 import { type FormEvent, useEffect, useMemo, useRef } from 'react';
 import { Link, useSearchParams } from 'wouter';
 import { now } from '../../clock.ts';
@@ -10,7 +9,7 @@ import { LogView } from './log-view.tsx';
 
 /** Stands for the access log where a process is named. No process can have this name. */
 const REQUESTS = '_requests';
-const FILTERS = ['process', 'text', 'status', 'since', 'until', 'minutes'];
+const FILTERS = ['process', 'text', 'status', 'since', 'until', 'minutes', 'errors', 'checks'];
 const PRESETS = { 15: 'Last 15 minutes', 60: 'Last hour', 1440: 'Last day', 10080: 'Last week', other: 'From… until…' };
 
 /** The filters of the page's address or of the form, with times in UTC. */
@@ -26,6 +25,19 @@ function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
 const localTime = (at: string | undefined): string =>
   at ? new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : '';
 
+const Switch = ({ name, label, isOn }: { readonly name: string; readonly label: string; readonly isOn: boolean }) => (
+  <label>
+    <input
+      type="checkbox"
+      name={name}
+      value="true"
+      checked={isOn}
+      onChange={(event) => event.target.form?.requestSubmit()}
+    />{' '}
+    {label}
+  </label>
+);
+
 export default function Logs({ status: { target, admitted, lease, jobs = [], static: site, project } }: TabProps) {
   const [address, setAddress] = useSearchParams();
   const form = useRef<HTMLFormElement>(null);
@@ -33,14 +45,14 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
   useEffect(() => {
     for (const input of form.current?.querySelectorAll('input') ?? []) input.value = input.defaultValue;
   }, [address]);
-  const { process = site ? REQUESTS : '', minutes = '', ...filters } = filtersOf(address);
+  const { process = site ? REQUESTS : '', minutes = '', errors, checks, ...filters } = filtersOf(address);
   const preset = filters['since'] || filters['until'] ? 'other' : minutes;
   const since = useMemo(() => new Date(Number(preset) ? now() - Number(preset) * 60_000 : 0).toJSON(), [address]);
   if (!mayOperate(useSession(), target)) {
     return <Empty title="Logs are private">Only people who may change this service see them.</Empty>;
   }
   const isAccess = process === REQUESTS;
-  const isSearch = preset !== '' || Object.keys(filters).length > 0;
+  const isSearch = preset !== '' || errors !== undefined || Object.keys(filters).length > 0;
   const names = project?.containers.map(({ service }) => service) ?? [
     'main',
     ...(lease ? ['migration'] : []),
@@ -52,6 +64,8 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
     ...(isSearch && { since, text: '' }),
     ...filters,
     ...(process && !isAccess && { process }),
+    ...(errors && (isAccess ? { status: '5xx' } : { errors: 'true' })),
+    ...(!checks && !isAccess && { hideChecks: 'true' }),
   };
   function search(event: FormEvent<HTMLFormElement>): void {
     event.preventDefault();
@@ -90,7 +104,7 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
         <Field label={isAccess ? 'Path contains' : 'Contains'}>
           <input type="search" name="text" defaultValue={filters['text']} />
         </Field>
-        {isAccess && (
+        {isAccess && !errors && (
           <Field label="Status">
             <input name="status" size={9} placeholder="404 or 5xx" defaultValue={filters['status']} />
           </Field>
@@ -103,11 +117,19 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
             Clear
           </Link>
         )}
+        <div className="row log-switches">
+          <Switch name="errors" label="Errors only" isOn={errors !== undefined} />
+          {isAccess ? (
+            <span className="muted">Idunn’s health checks never enter this log.</span>
+          ) : (
+            <Switch name="checks" label="Show health checks" isOn={checks !== undefined} />
+          )}
+        </div>
       </form>
       {!isSearch && !isAccess && (
         <p className="muted">
-          These lines are {project ? 'from the newest containers' : 'since the app last started'}. A search covers
-          earlier deployments too.
+          These are the last lines {project ? 'of the newest containers' : 'since the app last started'}. A search
+          covers earlier deployments too.
         </p>
       )}
       <LogView key={address.toString()} target={target} label={`Log of ${target}`} isAccess={isAccess} query={query} />

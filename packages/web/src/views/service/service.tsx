@@ -13,6 +13,7 @@ const TABS = [
   { name: 'overview', title: 'Overview', View: lazy(() => import('./overview.tsx')) },
   { name: 'timeline', title: 'Timeline', View: lazy(() => import('../timeline/timeline.tsx')) },
   { name: 'log', title: 'Logs', View: lazy(() => import('../logs/logs.tsx')) },
+  { name: 'terminal', title: 'Terminal', View: lazy(() => import('../terminal/terminal.tsx')) },
   { name: 'file', title: 'Compose file', View: lazy(() => import('../compose-file/compose-file.tsx')) },
   { name: 'variables', title: 'Variables', View: lazy(() => import('../variables/variables.tsx')) },
   { name: 'domains', title: 'Domains & password', View: lazy(() => import('../domains/domains.tsx')) },
@@ -46,6 +47,7 @@ function emptyTabs(status: TargetStatus, mayChange: boolean, isOperator: boolean
   const hasData = lease !== null || serverStoreOf(status) !== undefined || parts !== undefined;
   return {
     log: !mayChange,
+    terminal: site !== null || !isOperator,
     file: status.hasNoRepository !== true || !isOperator,
     // Idunn writes a preview's binding anew at each push.
     variables: site !== null || !mayChange || previewOf !== undefined,

@@ -1,0 +1,20 @@
+// A session of the page must not gain the machine, so it gets no shell that would.
+import { type Refusal, refusal } from '@idunn/kernel';
+import { type Plan, projectOf } from '@idunn/release';
+import { reachesMachine } from '../project-binding/machine-grants.ts';
+
+/** `plan` is the live one, because a container keeps a grant that the binding has lost since. */
+export async function whyNoTerminal(
+  { target, launch }: Pick<Plan, 'target' | 'launch'>,
+  runsAsRoot: () => Promise<boolean>,
+): Promise<Refusal | null> {
+  const command = `Run \`idunn exec ${target}\` on your computer.`;
+  const grants = projectOf(launch)?.grants.filter(reachesMachine) ?? [];
+  if (grants.length > 0) {
+    const reason = `The page opens no terminal in ${target}, whose containers reach the server: ${grants.join(', ')}.`;
+    return refusal('role-insufficient', reason, { remedy: command });
+  }
+  if (launch.program.kind === 'image' || !(await runsAsRoot())) return null;
+  const reason = `The page opens no terminal in ${target}, because it runs as root on the server.`;
+  return refusal('role-insufficient', reason, { remedy: `${command} Or give the service a user of its own.` });
+}
