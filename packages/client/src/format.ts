@@ -219,13 +219,6 @@ export { howToKeep, refusedWrite } from './writes-text.ts';
 export const remedyFor = (subject: string, remedy: string): string =>
   subject === '_fleet' ? remedy : remedy.replaceAll(/\bSERVICE\b/g, subject);
 
-/** Says “the app” for a launch that exited or is awaited. The id of an unknown writer stays: `takeover` asks for it. */
-export const withoutLaunchIds = (text: string): string =>
-  text
-    // Earlier releases stored this wait with the lease's number.
-    .replaceAll(/(?<=to be active) under epoch \d+/g, '')
-    .replaceAll(/(?<=\b[Tt]he )process (?:of )?act-[0-9a-f]{8,}/g, 'app')
-    .replaceAll(/act-[0-9a-f]{8,}(?= (?:to|has said|has stopped|failed)\b)/g, 'the app');
-
 export { versionNote } from './backup-text.ts';
 export * from './container-text.ts';
+export { nameOfActor, withoutIds, withoutLaunchIds } from './without-ids.ts';

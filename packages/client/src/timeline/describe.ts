@@ -1,14 +1,5 @@
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
-import {
-  abridged,
-  bytes,
-  errorLineOf,
-  hasInternalTerm,
-  incidentTitle,
-  plural,
-  span,
-  withoutLaunchIds,
-} from '../format.ts';
+import { abridged, bytes, errorLineOf, hasInternalTerm, incidentTitle, plural, span, withoutIds } from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
 import { replayIn, wentWell } from '../steps/step-text.ts';
 
@@ -103,21 +94,6 @@ const TRIALS: Readonly<Record<string, Description>> = {
 };
 
 const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1);
-
-/** `login:ada/page:grace` is Grace, whom Ada let in. */
-export const nameOfActor = (actor: string): string =>
-  /^(?:idunn|continuity|watch|poll|policy|region)$/.test(actor)
-    ? 'Idunn'
-    : actor.replace(/^.*?\/page:|^(?:user|login|person):|\/page$/g, '');
-
-/** Names people and shortens commits in a message of the daemon. An id stays only in a command, which needs it. */
-export const withoutIds = (message: string): string =>
-  withoutLaunchIds(message)
-    .replaceAll('a copy of the state', 'a copy of the data')
-    .replaceAll(/ \(tx-[0-9a-f]{8,}\)/g, '')
-    .replaceAll(/(?<=^|\s)(?<!idunn [a-z]+ )tx-[0-9a-f]{8,}(?![\w-])/g, (_, at) => `${at ? 'an' : 'An'} operation`)
-    .replaceAll(/(?<=\b(?:by|of) )(?:user|login|person):[\w.-]+(?:\/page(?::[\w.-]+)?)?/g, nameOfActor)
-    .replaceAll(/(?<=\b(?:commit|deployment of) )([0-9a-f]{7})[0-9a-f]+\b/g, '$1');
 
 export function operationTitle(kind: string, result: TransactionResultAnswer | null): Description {
   const [noun = capital(kind), doing = noun, done = noun] = OPERATIONS[SAME_AS[kind] ?? kind] ?? [];

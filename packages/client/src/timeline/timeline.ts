@@ -2,9 +2,11 @@ import type { History, HistoryEntryAnswer } from '@idunn/schemas';
 import type { Answer } from '@idunn/schemas/answer';
 import { OBSERVER } from '../fleet/observer-target.ts';
 import { bodyOf, happeningsOf, keyOf, objectIn, text } from '../happenings.ts';
-import { type Description, describe, nameOfActor } from './describe.ts';
+import { nameOfActor } from '../without-ids.ts';
+import { type Description, describe } from './describe.ts';
 
-export { nameOfActor, operationTitle, withoutIds } from './describe.ts';
+export { nameOfActor, withoutIds } from '../without-ids.ts';
+export { operationTitle } from './describe.ts';
 
 /** One thing that happened, in the words of the page and the terminal. */
 export interface TimelineEntry extends Description {

@@ -29,7 +29,7 @@ function bench() {
       const refusal =
         outcome === 'admitted'
           ? null
-          : { reason: 'sesame is wrong', remedy: 'Fix it.', detail: { log: ['TypeError'] } };
+          : { reason: 'sesame is wrong', remedy: 'Fix it.', detail: { log: ['TypeError', 'bye sesame'] } };
       const about = { target, transaction, at: at(seconds) };
       hear({
         ...about,
@@ -59,6 +59,7 @@ test('deployments are announced in order, a failure with the commit that was tri
   end('deploy', 'admitted', 103);
   await settle();
   assert.equal(said.length, 2);
+  assert.ok(said[0]?.endsWith('Its last lines:\nTypeError\nbye ***'));
   assert.match(
     said[0] ?? '',
     /^shop: Deployment failed \[home\]\|TypeError\n\*\*\* is wrong\|\S+=deploy\|Commit: bbbbbbb Change b\|.*do: Fix it/,

@@ -1,8 +1,7 @@
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
-import { nameOfActor, withoutIds } from '@idunn/client/timeline';
-import { errorLineOf, remedyFor, withoutOutput } from '@idunn/client/words';
+import { errorLineOf, nameOfActor, outputIn, remedyFor, withoutIds, withoutOutput } from '@idunn/client/words';
 import { pause, type Timers } from '@idunn/kernel';
-import { commitText, type Message, type SubjectOf, titleOf } from './message.ts';
+import { commitText, lastLinesText, type Message, type SubjectOf, titleOf } from './message.ts';
 import { deploymentPlace } from './page-link.ts';
 
 /** How long bad news waits for an incident about the same deployment. */
@@ -24,7 +23,7 @@ interface AnnouncerParts {
   readonly log: (text: string) => void;
 }
 
-/** The app's own error, and then what Idunn saw. The page has the rest of the output. */
+/** The app's own error, and then what Idunn saw. */
 const failureText = (refusal: Parameters<typeof errorLineOf>[0]): string =>
   [errorLineOf(refusal), withoutIds(withoutOutput(refusal.reason))].filter(Boolean).join('\n');
 
@@ -55,6 +54,7 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
       view.kind === 'deploy' ? ['Deployment failed', 'Deployed'] : ['Rollback failed', 'Rolled back'];
     const took = `Took ${Math.ceil(result.durationMs / 1_000)} s.${reason === undefined ? '' : ` Reason: ${reason}`}`;
     const { refusal } = result;
+    const output = refusal ? outputIn(refusal) : [];
     const message = {
       title: titleOf(fleet, target, isLive ? done : failed),
       detail: await redact(target, refusal ? failureText(refusal) : took),
@@ -63,6 +63,7 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
         ...(revision === null ? [] : [`Commit: ${commitText(revision, subjectOf(target, revision))}`]),
         `By: ${nameOfActor(actor)}`,
         ...(refusal ? [`What to do: ${remedyFor(target, refusal.remedy)}`] : []),
+        ...(output.length > 1 ? [lastLinesText(await redact(target, output.join('\n')))] : []),
       ],
       isUrgent: false,
     };

@@ -25,7 +25,7 @@ function about(code: IncidentCode, more: Partial<IncidentNotice> = {}): Message 
 }
 
 test('every incident begins with its app, and then has the app’s error and the way to its page', () => {
-  for (const code of INCIDENT_CODES) {
+  for (const code of INCIDENT_CODES.filter((one) => one !== 'region-trouble')) {
     const message = about(code, { target: 'shop~2', error: 'KeyError: price' });
     const { title, detail, link, footer } = shown(message);
     assert.match(title, /^shop: [A-Z].{5,45} \[home\]$/);
@@ -50,6 +50,7 @@ test('no kind of notice has a term of the engine', () => {
 test('a link leads to the place that shows the trouble', () => {
   assert.equal(about('backup-failed').place.path, '/services/shop?tab=backups');
   assert.equal(about('deployment-failed', { transaction: 'tx-1' }).place.path, '/services/shop?transaction=tx-1');
+  assert.equal(about('region-trouble', { target: 'web2' }).place.path, '/machines');
   assert.equal(about('disk-low', { target: WHOLE_FLEET }).place.path, '/machines');
   assert.equal(about('restarted-too-often', { target: 'observer' }).place.path, '/incidents');
 });

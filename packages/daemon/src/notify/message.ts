@@ -1,13 +1,13 @@
 // The words of a notification for people, and how they are cut to a service's limit.
 import { stripVTControlCharacters } from 'node:util';
 import type { IncidentEvent } from '@idunn/authority';
-import { withoutIds } from '@idunn/client/timeline';
-import { incidentTitle, remedyFor } from '@idunn/client/words';
+import { incidentTitle, remedyFor, withoutIds } from '@idunn/client/words';
 import type { Refusal } from '@idunn/kernel';
 import { incidentPlace, type NoticeLink, type PagePlace, serviceOfTarget, tabPlace } from './page-link.ts';
 
 /** In UTF-8 bytes. The title and footer leave room for a detail within the smallest limit, Discord's 2,000. */
-const LIMITS = { title: 250, subject: 200, error: 400, footer: 1_000 } as const;
+const LIMITS = { title: 250, subject: 200, error: 400, output: 500, footer: 1_000 } as const;
+const OUTPUT_LINES = 10;
 
 /** The payload of a notification. It never contains a secret (F30). */
 export interface IncidentNotice
@@ -57,6 +57,11 @@ const withoutPasswords = (text: string): string => text.replaceAll(/(:\/\/[^\s:/
 
 /** The app's error for a notice. Redact it first, because a cut secret is no longer recognized. */
 export const errorText = (redacted: string): string => oneLine(withoutPasswords(redacted), LIMITS.error);
+
+export function lastLinesText(redacted: string): string {
+  const lines = withoutPasswords(printable(redacted)).split('\n').slice(-OUTPUT_LINES);
+  return `Its last lines:\n${cut(lines.join('\n'), LIMITS.output)}`;
+}
 
 export function incidentMessage(notice: IncidentNotice, subjectOf: SubjectOf): Message {
   const { fleet, at, target, state, code, detail, remedy, error, transaction, commit, commitSubject } = notice;

@@ -70,7 +70,8 @@ export const deploymentPlace = (service: string, transaction: string): PagePlace
 
 export function incidentPlace(about: { target: string; code: string; transaction?: string }): PagePlace {
   const { target, code, transaction } = about;
-  const service = serviceOfTarget(target);
+  // The subject of a region's trouble may be a machine, or a service that runs on another.
+  const service = code === 'region-trouble' ? null : serviceOfTarget(target);
   if (service !== null) {
     return transaction ? deploymentPlace(service, transaction) : tabPlace(service, TAB_OF[code] ?? 'overview');
   }
