@@ -78,6 +78,7 @@ export const proof: Proof = {
             'a long list holds few rows, reaches its end, and keeps its filter in the address',
             crowd.rows < 60 && crowd.reachesLast,
           ),
+          claim('one request brings the charts and deployments of all visible services', crowd.asksOnce),
           claim('the eight words for health have eight shapes', crowd.shapes === 8),
           claim('an empty fleet leads to the first service', crowd.emptyLeadsOn),
           claim('the long list, the empty one and rare states are drawn without a fault', crowd.faults.length === 0),
@@ -100,15 +101,19 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   const clear = rowOf(page, 'orders').getByRole('button', { name: 'Clear freeze' });
   await clear.waitFor();
   await rowOf(page, 'payments').getByText('unhealthy', { exact: true }).waitFor();
-  const shown = await page.locator('[data-service] > tr:first-child > :nth-child(-n + 2)').allInnerTexts();
+  const shown = await page.locator('.app-card-name :is(h2, .health)').allInnerTexts();
   const isTroubleFirst = shown.slice(0, 4).join(' ').replaceAll(/\s+/g, ' ') === 'payments unhealthy orders waiting';
   const namesTheWait = /waited .* on the freeze .*Stocktaking/.test(await rowOf(page, 'orders').innerText());
   const title = await page.title();
   await shop.ask('ledger');
-  const cells = { URL: /^http:/, Commit: /^[0-9a-f]{7} \S/, Changed: /^\d.* ago$/, Requests: /^[1-9]/ };
-  for (const [label, hasText] of Object.entries(cells)) {
-    const cell = rowOf(page, 'ledger').locator(`[data-label="${label}"]`, { hasText });
-    await cell.waitFor({ timeout: 30_000 }).catch(() => complaints.push(`the fleet's table lacks ${label}`));
+  const facts = {
+    '.app-card-address': /^http:/,
+    '.last-deployment': /^Deployed \S.* ago by \S/,
+    '.sparkline': /^[1-9]\d* request/,
+  };
+  for (const [selector, hasText] of Object.entries(facts)) {
+    const fact = rowOf(page, 'ledger').locator(selector, { hasText });
+    await fact.waitFor({ timeout: 30_000 }).catch(() => complaints.push(`the card of a service lacks ${selector}`));
   }
 
   note('every view, in both themes');
@@ -174,7 +179,7 @@ async function withRealFleet(browser: Browser, scope: Scope, { quick, note }: Pr
   // The browser itself reports each try to reach a daemon that is away.
   const errors = [
     ...beforeLoss,
-    ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/(?:live|traffic)\)$/.test(one)),
+    ...complaints.filter((one) => !/^Failed to load resource.*\/v1\/(?:live|summaries\?.*)\)$/.test(one)),
   ];
   const violations = Object.entries(report).flatMap(([name, found]) =>
     found.violations.map((one) => `${name}: ${one}`),

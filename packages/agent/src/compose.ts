@@ -202,6 +202,11 @@ export async function composeAgent(home: AgentHome, { enrolment, keyring, key, l
       logs: (target) => logs.list(target),
       removeFiles: (...asked) => upkeep.removeFiles(...asked).finally(() => received.forget(asked[0])),
       logPage: logPages(logs, timers),
+      async disks(targets, bound, signal) {
+        const grants = new Grants(home);
+        const granted = bound.filter(({ path }) => grants.hasPath(path));
+        return (await upkeep.disks?.(targets, granted, signal)) ?? [];
+      },
       async realPaths(target, paths) {
         const grants = new Grants(home);
         const isTold = (path = ''): boolean =>

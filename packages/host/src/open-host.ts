@@ -46,6 +46,7 @@ import type { HostRouter } from './routes/router.ts';
 import type { LinuxRuntime } from './runtime/linux.ts';
 import type { Runtime, RuntimeContext } from './runtime/port.ts';
 import { openStores } from './stores.ts';
+import { diskMeasurer } from './upkeep/disks.ts';
 import { redisWritesReader } from './upkeep/redis-writes.ts';
 import { createUpkeep, removeTargetBuilds } from './upkeep/upkeep.ts';
 
@@ -169,6 +170,7 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     upkeep: {
       ...projectData.upkeep(dispatch.upkeep(createUpkeep(options, { ...drivers, servers }))),
       ...(linux && checks),
+      disks: diskMeasurer({ directories, traffic, projects, containers: linux?.containers }),
     },
     async clearExec(run, activation) {
       await watched.clearExec(run);

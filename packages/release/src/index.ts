@@ -192,6 +192,7 @@ export {
 } from './seal/provenance.ts';
 export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
 export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
+export { buildDirectories } from './service/build-directories.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
 export { hostInterpreters } from './service/interpreters.ts';
@@ -260,6 +261,7 @@ export { differsOnlyInDomains, HOST_VARIABLES } from './plan/domains.ts';
 export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { differsOnlyInOverlap, lacksSharedWriters, writersOfFiles } from './plan/shared-writers.ts';
+export { sitePlaces } from './plan/site-places.ts';
 export { runsOnWindows } from './plan/windows.ts';
 export { loadUntar } from './prebuilt/files.ts';
 export { clientCommand } from './project/database-clients.ts';

@@ -4,6 +4,8 @@ import { get } from './api.ts';
 import { after } from './clock.ts';
 
 const HEAD_EVERY_MS = 2_000;
+/** As often as the daemon takes its readings. */
+const READ_EVERY_MS = 10_000;
 
 interface Asking<T> {
   readonly answer: Answer<T> | null;
@@ -53,4 +55,21 @@ export function useHistoryHead(matters: (entry: HistoryEntryAnswer) => boolean =
     return () => gone.abort();
   }, []);
   return head;
+}
+
+/** A number that rises whenever charts are due to be read again. It stands still while the tab is hidden. */
+export function useReadingTurn(): number {
+  const [turn, setTurn] = useState(0);
+  useEffect(() => {
+    const next = (): void => {
+      if (!document.hidden) setTurn(turn + 1);
+    };
+    const cancel = after(READ_EVERY_MS, next);
+    document.addEventListener('visibilitychange', next);
+    return () => {
+      cancel();
+      document.removeEventListener('visibilitychange', next);
+    };
+  }, [turn]);
+  return turn;
 }

@@ -14,6 +14,9 @@ const SHOWN = [
   'Needs api, which is not ready',
   'Its deployment waits for that of api',
   'c0ffee1',
+  'worker keeps crashing',
+  'PostgreSQL unhealthy',
+  'new-cart asleep',
 ];
 
 /** What the real fleet of the proof does not reach, made up from one of its services. */
@@ -42,6 +45,13 @@ export function rareStates({ targets: models, ...fleet }: Status): Pick<LiveMess
     { ...member, target: 'blog', state: 'waiting' as const, after: ['api'] },
   ];
   const batch = { ...asked, parallel: 1, durationMs: null, targets: members, reused: [] };
+  const running = { state: 'running', health: null, since, restarts: 0, exitCode: null } as const;
+  const container = { ...running, image: null, imageId: null, isOneOff: false, isWebsite: false, ports: [] };
+  const containers = ['web', 'worker', 'cache'].map((name) => {
+    return { ...container, name, service: name, trouble: name === 'worker' ? 'keeps crashing' : null };
+  });
+  const inside = { project: { containers, unprotected: [] }, parts: [{ target: 'wiki-postgres', server: 'postgres' }] };
+  const alone = { ...model, dependencies: [] };
   const file = join(fleet.directory, 'bindings/blog.toml');
   return {
     fleet: {
@@ -55,6 +65,9 @@ export function rareStates({ targets: models, ...fleet }: Status): Pick<LiveMess
       { ...unused, target: 'blog' },
       { ...unused, target: 'docs', health: 'healthy', static: site },
       { ...model, target: `shop-${'with-a-long-name-'.repeat(3)}1`, dependencies: lacking },
+      { ...alone, target: 'wiki', ...inside },
+      { ...alone, target: 'wiki-postgres', partOf: 'wiki', health: 'unhealthy' },
+      { ...alone, target: 'wiki-new-cart-0a1b2c', previewOf: 'wiki', health: 'asleep' },
     ],
   };
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { LiveMessage, Status, TargetHealth, TargetStatus } from '@idunn/client';
+import type { LiveMessage, Status, Summaries, TargetHealth, TargetStatus } from '@idunn/client';
 import { liveMessage } from '@idunn/schemas';
 import type { Browser } from 'playwright-core';
 import { axe, openTab, whenIdle } from './browser.ts';
@@ -47,6 +47,8 @@ export interface Timing {
   readonly longTasksMs: Readonly<Record<'load' | 'changes' | 'use' | 'planted', readonly number[]>>;
   readonly rows: number;
   readonly shapes: number;
+  /** The first request for summaries named every service that was drawn. */
+  readonly asksOnce: boolean;
   readonly reachesLast: boolean;
   readonly emptyLeadsOn: boolean;
   readonly faults: readonly string[];
@@ -79,10 +81,12 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
       complete: to === SERVICES,
     });
   });
-  const traffic = JSON.stringify({ requests: Object.fromEntries(targets.map(({ target }, index) => [target, index])) });
+  const summarized: string[][] = [];
   const server = await preview((asked, answer) => {
-    if (asked.url === '/v1/traffic') {
-      answer.end(traffic);
+    const names = asked.url?.split('/v1/summaries?targets=')[1]?.split(',');
+    if (names !== undefined) {
+      summarized.push(names);
+      answer.end(JSON.stringify(summariesOf(names)));
       return;
     }
     reader = answer.writeHead(200, { 'content-type': 'text/event-stream' });
@@ -108,7 +112,12 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     await whenIdle(browser);
     await page.goto('/');
     await page.evaluate(`drawn('.needs', 'service-0000')`);
+    await page.evaluate(`drawn('.services', 'last hour')`);
     const load = await longTasks();
+    const drawnFirst = await page.evaluate<string[]>(
+      `[...document.querySelectorAll('[data-service]')].map(({ dataset }) => dataset.service)`,
+    );
+    const asksOnce = drawnFirst.every((name) => summarized[0]?.includes(name));
 
     // Each change lifts another service from far down to the top, lets the last one sink, and so moves the graph too.
     const drawnMs: number[] = [];
@@ -152,11 +161,12 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     // In a narrower window rows wrap, so they are taller than the list estimates.
     const size = page.viewportSize();
     await page.setViewportSize({ width: 1_000, height: 860 });
-    await page.locator('.services').press('End');
+    await page.keyboard.press('End');
     await page.locator(`[data-index="${SERVICES - 1}"]`).waitFor();
     const reachesLast = isLinked && (await page.locator('[data-index="0"]').count()) === 0;
     if (size !== null) await page.setViewportSize(size);
 
+    await page.evaluate('scrollTo(0, 0)');
     replaceFleet(rareStates(real));
     const rare = await lookAtRare(page, directory);
 
@@ -164,12 +174,24 @@ export async function thousand(browser: Browser, real: Status, changes: number, 
     const emptyLeadsOn = (await page.getByRole('link', { name: 'Add your first' }).getAttribute('href')) === '/new';
     const faults = [...violations, ...rare, ...(await axe(page)).violations, ...complaints];
     const longTasksMs = { load, changes: duringChanges, use, planted };
-    return { drawnMs, longTasksMs, rows, shapes, reachesLast, emptyLeadsOn, faults };
+    return { drawnMs, longTasksMs, rows, shapes, asksOnce, reachesLast, emptyLeadsOn, faults };
   } finally {
     clearInterval(beat);
     await page.context().close();
     server.close();
   }
+}
+
+function summariesOf(names: readonly string[]): Summaries {
+  const commit = { commit: 'c0ffee12', commitSubject: 'Show delivery dates in the cart' };
+  const outcome = { title: 'Deployed', tone: 'good', error: null } as const;
+  const deployment = { transaction: 'tx-1', at: new Date().toISOString(), who: 'ada', ...commit, ...outcome };
+  const services = names.map((target, index) => {
+    const requests = Array.from({ length: 30 }, (_, step) => Math.round(60 + 40 * Math.sin(index + step / 3)));
+    const errors = requests.map((count) => (count % 31 === 0 ? 4 : 0));
+    return { target, requests, errors, memoryBytes: requests.map(() => null), deployment };
+  });
+  return { schema: 'idunn.summaries/v1', stepMs: 120_000, services };
 }
 
 /** Nine in ten need a service of their ten. The first seven have each health but `healthy`. */

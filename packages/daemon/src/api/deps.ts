@@ -216,7 +216,7 @@ export interface ApiParts {
   previews?(): Promise<Previews>;
   readonly moves?: MoveParts;
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
-  readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'>;
+  readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'> & Partial<Pick<Sampler, 'machines'>>;
   readonly projectOf?: ReadProject;
   writes?(
     target: string,

@@ -48,6 +48,7 @@ import type { ApiReply } from './serve.ts';
 import { serving } from './serve.ts';
 import { readStatus, statusOfOne } from './status.ts';
 import { stopsRoute } from './stops-route.ts';
+import { usageRoutes } from './usage-routes.ts';
 import { historyOf, receiptAnswerOf, transactionAnswerOf } from './views.ts';
 
 const BODY_LIMIT_BYTES = 64 * 1024;
@@ -190,9 +191,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   serve('getBuild', {}, ({ params }) => parts.build(params.build));
   serve('exportBuild', {}, ({ params }) => parts.exportBuild(params.build));
   serve('takeBuild', { knows }, ({ body }) => parts.takeBuild(body.target, body.directory));
-  serve('getUsage', { knows }, async ({ params: { target }, query: { until, ...range } }) =>
-    ok(await parts.usage.history(target, { ...range, untilMs: until ?? parts.clock.wallMs() })),
-  );
+  usageRoutes(server, parts, knows);
   serve('getTraffic', {}, async () => ok({ requests: await parts.requestCounts() }));
   serve('getMetrics', {}, async ({ reply }) => {
     void reply.type('text/plain; version=0.0.4');

@@ -38,6 +38,7 @@ export const NARROWED: Readonly<Record<string, (answer: never, sees: Sees) => un
 const SELF_LIMITING: ReadonlySet<string> = new Set([
   'GET /v1/events',
   'GET /v1/history',
+  'GET /v1/summaries',
   'GET /v1/releases',
   'GET /v1/releases/:build',
   'GET /v1/transactions/:id',

@@ -18,6 +18,8 @@ const NAMES = new Map<string, CallName>(Object.entries(CALLS).map(([name, { rout
 
 /** This machine has its own view of every service, and shows that if the home does not answer. */
 const VIEWS: ReadonlySet<CallName> = new Set(['getStatus', 'listIncidents', 'getHistory', 'getGraph', 'followEvents']);
+/** The path of these calls names a machine, which may be another member. */
+const OF_MACHINE: ReadonlySet<CallName> = new Set(['getMachineUsage', 'getMachineDisks']);
 /** A status must come quickly, most of all when a machine has died. */
 const VIEW_WITHIN_MS = 5_000;
 
@@ -118,6 +120,7 @@ export class Forwarder {
     const named = isOperator(request) ? request.headers[MEMBER_HEADER] : undefined;
     if (named === THIS_MEMBER || named === this.#membership.settings.machine) return null;
     if (typeof named === 'string') return { member: named, services: [] };
+    if (OF_MACHINE.has(name)) return this.#memberInPath(request);
     // A path is the home's. But if the backup is here, another file of that name must not be restored there.
     const { file, operationId } = fieldsOf(request.body);
     if (isOperator(request) && typeof file === 'string' && (await stat(file).catch(() => null))) return null;
@@ -133,6 +136,13 @@ export class Forwarder {
     const [member = null, ...others] = new Set(await Promise.all(subjects.map((one) => this.#homes.of(one, signal))));
     if (member === null || others.length > 0) return null;
     return { member, services: subjects.filter((one) => this.#homes.ofService(one) !== null) };
+  }
+
+  #memberInPath({ params, raw }: FastifyRequest): Destination | null {
+    // A caller with only some services must not learn the members' names. This machine's own checks refuse it.
+    if (forwarded.has(raw) || visitors.get(raw)?.sees !== undefined) return null;
+    const member = this.#membership.view().machines.find(({ name }) => name === fieldsOf(params)['name'])?.name;
+    return member === undefined || member === this.#membership.settings.machine ? null : { member, services: [] };
   }
 
   async #callerOf(request: FastifyRequest, { services }: Destination): Promise<ForwardedCaller> {

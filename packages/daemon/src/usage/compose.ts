@@ -8,6 +8,7 @@ import { serversOn } from '../machines/servers.ts';
 import { projectReader, troubleOf } from '../project-views.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import type { SleepParts } from '../sleep/api.ts';
+import { composeMachineMeters } from './machines.ts';
 import { Sampler } from './sampler.ts';
 
 /** Adds the sampler's remedies to the watch's. The engine exists before the sampler, so it asks for that late. */
@@ -68,6 +69,7 @@ export function composeSampler(
       ...containers,
       troubleOf: (target, isSettled) => readProject(target, isSettled).then((found) => found && troubleOf(found)),
     },
+    machines: composeMachineMeters(context, drivers),
     store: drivers.usage,
     onFault: (err) => log.warn({ err, part: 'usage' }, 'a service was not measured'),
   });

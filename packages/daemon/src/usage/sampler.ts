@@ -4,7 +4,9 @@ import type { RedisWrites } from '@idunn/drivers';
 import type { HostUpkeep } from '@idunn/host';
 import type { Clock, Digest, Evidence, Timers } from '@idunn/kernel';
 import type { StateContract } from '@idunn/release';
+import type { DiskSurveys } from './disk-surveys.ts';
 import { causesOf, firstJudgement, type Judgement, judge } from './judge.ts';
+import type { MachineSampler } from './machine-sampler.ts';
 import { availabilityIn } from './outage.ts';
 import { type RefusedWrites, type ServerSettings, whyWritesRefused } from './refused-writes.ts';
 import {
@@ -26,6 +28,11 @@ const PROCESSES = { everyMs: 55_000, atOnce: 32 };
 /** A service's data is measured for at most a thousandth of the time. */
 const DATA = { everyMs: 1_800_000, restFactor: 1_000 };
 const HOUR_MS = 3_600_000;
+
+export interface MachineMeters {
+  readonly load: MachineSampler;
+  readonly disks: DiskSurveys;
+}
 
 export interface SamplerDeps {
   readonly engine: Pick<EngineApi, 'serving' | 'machineOf' | 'incidents' | 'reportCauses'>;
@@ -51,6 +58,7 @@ export interface SamplerDeps {
     troubleOf(target: string, isSettled: boolean): Promise<string | undefined>;
     usage(target: string): Promise<readonly Omit<ProcessReading['trees'][number], 'activation'>[]>;
   };
+  readonly machines?: MachineMeters;
   readonly store: UsageStore;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly timers: Timers;
@@ -86,6 +94,10 @@ export class Sampler {
     this.#deps = deps;
   }
 
+  get machines(): MachineMeters | undefined {
+    return this.#deps.machines;
+  }
+
   start(): void {
     this.#cancel = this.#deps.timers.after(EVERY_MS, () => this.start());
     void this.look();
@@ -102,6 +114,7 @@ export class Sampler {
   async stop(): Promise<void> {
     this.#cancel?.();
     this.#stopped.abort();
+    this.machines?.disks.stop();
     await this.#deps.store.write();
   }
 
@@ -115,6 +128,7 @@ export class Sampler {
     }
     await Promise.all([
       ...[...machines].map(([name, targets]) => this.#alone(`machine ${name}`, () => this.#lookAt(name, targets))),
+      this.machines?.load.look(),
       due && this.#alone('data', () => this.#measureData(due)),
       this.#alone('store', () => store.write(clock.wallMs())),
     ]);

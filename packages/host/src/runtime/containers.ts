@@ -9,6 +9,8 @@ import type { HostOptions } from '../options.ts';
 /** The container engine of this machine. Its driver is loaded at the first use. */
 export interface Containers {
   readonly socket: () => Promise<string>;
+  /** Whether Idunn has put an image into the engine. */
+  wasUsed(): boolean;
   open(): Promise<ProcessManager>;
   trial(): Promise<DriverTrial>;
   images(): Promise<ReleaseImages>;
@@ -49,6 +51,7 @@ export function createContainers(options: HostOptions): Containers {
   const loaded = () => (loading ??= load());
   return {
     socket: async () => (await loaded()).socket(),
+    wasUsed: () => existsSync(directory),
     open: async () => (await loaded()).manager,
     trial: async () => (await loaded()).trial(),
     images: async () => (await loaded()).images,

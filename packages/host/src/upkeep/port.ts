@@ -1,4 +1,4 @@
-import type { DriverTrial, Headroom, TreeUsage } from '@idunn/drivers';
+import type { DiskContents, DriverTrial, Headroom, MachineLoad, TreeUsage } from '@idunn/drivers';
 import type { ContainerWrites } from '@idunn/drivers/containers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
@@ -78,6 +78,13 @@ export interface MachineUsage {
   readonly trees: readonly TreeUsage[];
 }
 
+/** A directory that a service's binding names. */
+export interface BoundPlace {
+  readonly kind: 'data' | 'backups' | 'builds';
+  readonly target: string;
+  readonly path: string;
+}
+
 /** What the daemon's commands ask of a machine, beside the engine's calls. Every call can be repeated. */
 export interface HostUpkeep {
   /** Takes the secrets of an activation out of a text (F30). */
@@ -98,6 +105,14 @@ export interface HostUpkeep {
   readonly containerWrites?: (target: string) => Promise<readonly ContainerWrites[]>;
   /** The free memory, and the disks of Idunn's directories. Absent on an older agent. */
   readonly headroom?: () => Promise<Headroom>;
+  /** The whole machine's CPU, memory and disk. Absent on an older agent. */
+  readonly load?: () => Promise<MachineLoad>;
+  /** What fills the disks. It walks every file of Idunn and of these services. Absent on an older agent. */
+  readonly disks?: (
+    targets: readonly string[],
+    bound: readonly BoundPlace[],
+    signal: AbortSignal,
+  ) => Promise<readonly DiskContents[]>;
   releaseDirectory(target: string, release: Digest): Promise<string>;
   /** Each path with its links followed; `null` for one that is not there. */
   realPaths(target: string, paths: readonly string[]): Promise<readonly (string | null)[]>;

@@ -5,6 +5,7 @@ import {
   gitCachesOf,
   grantFile,
   measureHeadroom,
+  measureLoad,
   removeActivations,
   type ServerStores,
   type SqliteLease,
@@ -59,6 +60,7 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
   return {
     redact: (_target, activation, text) => workload.redact(activation, text),
     headroom: () => measureHeadroom(Object.values(directories)),
+    load: () => measureLoad(directories.state),
     async attended(target) {
       const all = await attendant.attended([target]);
       return (all.kind === 'seen' ? all.value : []).map(({ activation, state, inARow, reading }) => {

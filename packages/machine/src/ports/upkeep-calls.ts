@@ -26,6 +26,13 @@ const line = z.union([object({ ...log, line: text, fromMs: ms, toMs: ms }), z.li
 const probed = { good: z.boolean(), said: text, status: z.int().nullable(), body: text.nullable() };
 const counted = { requests: count, failed: count, serverErrors: count, latencyMs: ms, buckets: list(count) };
 const observed = evidence(observedRuntimeSchema.extend({ launchedArgv: digest }));
+const filled = object({ usedBytes: z.number(), totalBytes: z.number() }).nullable();
+const content = object({
+  kind: z.enum(['data', 'backups', 'builds', 'logs', 'images', 'build-cache']),
+  target: name.nullable(),
+  bytes: z.number(),
+  isPartial: z.boolean(),
+});
 
 export const upkeep: CallRows<UpkeepPort> = {
   logs: { args: z.tuple([name]), answer: logs, about },
@@ -121,6 +128,23 @@ export const upkeep: CallRows<UpkeepPort> = {
       memory: object({ availableBytes: z.number(), totalBytes: z.number() }).nullable(),
     }),
     about: () => ({}),
+    optional: true,
+  },
+  load: {
+    args: z.tuple([]),
+    answer: object({ cores: count, uptimeMs: ms, busyMs: ms, memory: filled, disk: filled }),
+    about: () => ({}),
+    optional: true,
+  },
+  disks: {
+    args: z.tuple([
+      list(name),
+      list(object({ kind: z.enum(['data', 'backups', 'builds']), target: name, path: text })),
+    ]),
+    answer: list(object({ mount: text, totalBytes: z.number(), freeBytes: z.number(), contents: list(content) })),
+    // The agent leaves out the paths that it does not grant, so that one such binding refuses nothing.
+    about: () => ({}),
+    long: 'own',
     optional: true,
   },
   releaseDirectory: { args: z.tuple([name, digest]), answer: text, about },

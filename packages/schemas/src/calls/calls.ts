@@ -22,6 +22,9 @@ const status = {
   getUsage: get('/v1/targets/:target/usage', 'Requests, latency, CPU, memory and data over time', 'usage', {
     query: 'usageQuery',
   }),
+  getSummaries: get('/v1/summaries', 'The last hour and the last deployment of several services', 'summaries', {
+    query: 'summariesQuery',
+  }),
   getMetrics: get('/metrics', 'Metrics for Prometheus', 'metricsText', { as: 'text/plain' }),
   getOpenApi: get('/v1/openapi.json', 'This document', 'openApi'),
 };
@@ -238,6 +241,10 @@ const secrets = {
 
 const machines = {
   listMachines: get('/v1/machines', 'Machines with an agent, never a join code', 'machineList'),
+  getMachineUsage: get('/v1/machines/:name/usage', 'A machine’s CPU, memory and disk over time', 'machineHistory', {
+    query: 'usageQuery',
+  }),
+  getMachineDisks: get('/v1/machines/:name/disks', 'What fills a machine’s disks', 'machineDisks'),
   addMachine: post('/v1/machines', 'Make a join code that works once', 'addMachineRequest', 'machineInvitation'),
   connectMachine: post(
     '/v1/machines/connect',

@@ -72,6 +72,10 @@ export const usageQuery = z.object({
   until: logsQuery.shape.since,
 });
 
+export const summariesQuery = z.object({
+  targets: z.string().regex(/^[a-z0-9-]{1,63}(?:,[a-z0-9-]{1,63}){0,63}$/, 'up to 64 services, with commas between'),
+});
+
 export const accessLogQuery = logsQuery
   .pick({ lines: true, since: true, until: true, text: true, follow: true })
   .extend({

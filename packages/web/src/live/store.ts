@@ -14,6 +14,8 @@ export class LiveStore {
   /** Sorted by name. */
   targets: readonly TargetStatus[] = [];
   names: readonly string[] = [];
+  /** The previews and their parts, which `targets` and `names` leave out. */
+  previews: readonly TargetStatus[] = [];
   #byName = new Map<string, TargetStatus>();
   /** Messages since the last complete one. A partial copy is never shown, because it would hide services. */
   #pending: LiveMessage[] = [];
@@ -47,6 +49,7 @@ export class LiveStore {
     if (hasOtherNames) this.names = [...this.#byName.keys()].filter((name) => !this.target(name)?.previewOf).sort();
     if (hasOtherNames || messages.some(({ targets }) => targets.length > 0)) {
       this.targets = this.names.flatMap((name) => this.#byName.get(name) ?? []);
+      this.previews = [...this.#byName.values()].filter(({ previewOf }) => previewOf);
     }
     this.#wholeAt = message.at;
     if (this.connection.state !== 'live') this.connection = { state: 'live' };

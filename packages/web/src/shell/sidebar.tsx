@@ -28,7 +28,7 @@ export function Sidebar({ account }: { readonly account: ReactNode }) {
   };
   const badge = incidents > 0 && <span className="tag bad">{incidents}</span>;
   return (
-    <header className="side">
+    <header className="side" onKeyDown={({ key }) => key === 'Escape' && setOpen(false)}>
       <a className="skip" href="#main">
         Skip to the view
       </a>
@@ -39,7 +39,10 @@ export function Sidebar({ account }: { readonly account: ReactNode }) {
         </span>
       </Link>
       <button type="button" className="menu-button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-        Menu {badge}
+        <span className="unseen">Menu</span> {badge}
+        <svg viewBox="0 0 24 24" aria-hidden="true">
+          <path d={isOpen ? 'M5 5l14 14M19 5 5 19' : 'M3 6h18M3 12h18M3 18h18'} />
+        </svg>
       </button>
       <div className="side-menu">
         <nav aria-label="Views">

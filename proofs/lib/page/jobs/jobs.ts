@@ -38,6 +38,7 @@ export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJo
   domains: () => import('./domains.ts'),
   timeline: () => import('./timeline.ts'),
   terminal: () => import('./terminal.ts'),
+  home: () => import('./home.ts'),
   people: () => import('./people.ts'),
   settings: () => import('./settings.ts'),
   data: () => import('./data.ts'),

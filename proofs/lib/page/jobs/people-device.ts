@@ -57,6 +57,8 @@ export async function tryEveryRoute(tab: Tab, { client }: Fleet, transaction: st
   for (const list of ['status', 'live', 'history', 'fleet', 'releases']) {
     if (!(await askAs(tab, `/v1/${list}`)).text.includes('"shop"')) throw new Error(`the ${list} lacks shop`);
   }
+  const { text: summaries } = await askAs(tab, `/v1/summaries?targets=shop,${target}`);
+  if (summaries.includes(`"${target}"`) || !summaries.includes('"shop"')) leaks.push('the summaries');
   const fleet = await client.status();
   for (const one of fleet.ok ? fleet.value.targets : []) {
     const { status } = await askAs(tab, `/v1/inspect/${one.admitted?.release}`);

@@ -1,6 +1,7 @@
 export { engineSocket } from '@idunn/kernel/dockerfile';
 export { readImageArchive } from './archive.ts';
 export { type ContainerGrants, confined } from './confined.ts';
+export { enginePlaces } from './disk-space.ts';
 export { ContainerEngine } from './engine.ts';
 export { ReleaseImages } from './images.ts';
 export type { ContainerWrites } from './kept.ts';

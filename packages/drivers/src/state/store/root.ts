@@ -5,11 +5,11 @@ import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { isThere } from '@idunn/kernel/state-files';
 import { containerOf, type Plan, PROJECT_STORE, type StateStore } from '@idunn/release';
+import { diskUsage } from '../../system/disk-usage.ts';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { replacedPartOf, stateOf } from '../backups/stores.ts';
 import { deleteState } from './delete-state.ts';
-import { diskUsage } from './disk-usage.ts';
 import type { StorePort } from './port.ts';
 import { snapshotRoot } from './root-snapshot.ts';
 

@@ -1,9 +1,18 @@
-import type { Usage, UsageFigures } from '@idunn/client';
+import type { MachineHistory, UsageFigures } from '@idunn/client';
 import { bytes, duration } from '@idunn/client/words';
+
+type Figures = Partial<UsageFigures & MachineHistory['total']>;
+
+/** The history of a service or of a machine. */
+export interface ChartData {
+  readonly stepMs: number;
+  readonly points: readonly (Figures & { readonly at: string })[];
+  readonly total: Figures;
+}
 
 export interface Metric {
   readonly title: string;
-  readonly field: keyof UsageFigures;
+  readonly field: keyof Figures;
   /** A canvas cannot follow the theme, so each colour suits both. */
   readonly colour: string;
   readonly format: (value: number) => string;
@@ -11,10 +20,13 @@ export interface Metric {
   readonly caption: string;
   /** `count`: a sum for each step. `size`: bytes, of which the newest reading matters most. */
   readonly kind: 'count' | 'size' | 'level';
+  /** The capacity, at which the axis ends. */
+  readonly top?: number;
 }
 
-const count = (value: number): string => value.toLocaleString('en', { notation: value < 1e5 ? 'standard' : 'compact' });
-const percent = (value: number): string => `${Number(value.toFixed(1))} %`;
+export const count = (value: number): string =>
+  value.toLocaleString('en', { notation: value < 1e5 ? 'standard' : 'compact' });
+export const percent = (value: number): string => `${Number(value.toFixed(1))} %`;
 
 export const METRICS: readonly Metric[] = [
   { title: 'Requests', field: 'requests', colour: '#2a9d6a', format: count, caption: 'in total', kind: 'count' },
@@ -26,12 +38,15 @@ export const METRICS: readonly Metric[] = [
 ];
 
 /** The figure above a chart; `null` if nothing was measured. */
-export function headlineOf({ field, kind }: Metric, { points, total }: Usage): number | null {
-  return kind === 'size' ? (points.findLast((point) => point[field] !== null)?.[field] ?? null) : total[field];
+export function headlineOf({ field, kind }: Metric, { points, total }: ChartData): number | null {
+  return kind === 'size'
+    ? (points.findLast((point) => point[field] !== null)?.[field] ?? null)
+    : (total[field] ?? null);
 }
 
 /** The top of an axis whose half is a round figure too. */
-export function axisTop({ kind }: Pick<Metric, 'kind'>, highest: number): number {
+export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: number): number {
+  if (top !== undefined) return Math.max(top, highest);
   const least = Math.max(highest, 2);
   if (kind === 'size') return 2 ** Math.ceil(Math.log2(least));
   const power = 10 ** Math.floor(Math.log10(least));

@@ -1,7 +1,6 @@
 import 'uplot/dist/uPlot.min.css';
-import type { Usage } from '@idunn/client';
 import uPlot from 'uplot';
-import { axisTop, type Metric } from './metrics.ts';
+import { axisTop, type ChartData, type Metric } from './metrics.ts';
 
 const HEIGHT_PX = 124;
 const DAY_MS = 86_400_000;
@@ -9,7 +8,7 @@ const AXIS = { stroke: '#7d8781', font: '11px Inter, system-ui, sans-serif', tic
 
 export interface ChartProps {
   readonly metric: Metric;
-  readonly usage: Usage;
+  readonly usage: ChartData;
   readonly deployments: readonly { readonly atMs: number; readonly label: string }[];
 }
 
@@ -17,7 +16,7 @@ export interface ChartProps {
 export function plot(element: HTMLElement, chart: ChartProps, onPoint: (index: number | null) => void): () => void {
   const { metric, usage, deployments } = chart;
   const times = usage.points.map(({ at }) => Date.parse(at) + usage.stepMs / 2);
-  const values = usage.points.map((point) => point[metric.field]);
+  const values = usage.points.map((point) => point[metric.field] ?? null);
   const [fromMs, rangeMs] = [(times[0] ?? 0) - usage.stepMs / 2, times.length * usage.stepMs];
   const top = axisTop(metric, Math.max(...values.map((value) => value ?? 0)));
   const tick = (atMs: number): string =>
@@ -37,7 +36,7 @@ export function plot(element: HTMLElement, chart: ChartProps, onPoint: (index: n
       { ...AXIS, size: 22, space: 60, grid: { show: false }, values: (_, splits) => splits.map(tick) },
       {
         ...AXIS,
-        size: 56,
+        size: metric.top === undefined ? 56 : 68,
         grid: { stroke: '#7d87812b', width: 1 },
         splits: [0, top / 2, top],
         values: ['0', metric.format(top / 2), metric.format(top)],

@@ -4,25 +4,32 @@ import { Link, useSearchParams } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { counted, Health } from '../../components/index.ts';
 import { Mark } from '../../components/mark.tsx';
-import { useFleet, useTargets } from '../../live/index.ts';
+import { Menu } from '../../components/menu.tsx';
+import { useFleet, useLive, useTargets } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
+import { appsOf } from './apps.ts';
+import { AppList } from './list.tsx';
 import { Needs } from './needs.tsx';
 import { FleetNotices } from './notices.tsx';
 import { aheadIn, HEALTHS, isFleetWide, isListed, listed, OBSERVER } from './order.ts';
-import { ServiceTable } from './table.tsx';
 
 export default function Fleet() {
   const fleet = useFleet();
   const all = useTargets();
   const targets = useMemo(() => all.filter(isListed), [all]);
+  const previews = useLive((live) => live.previews);
+  const apps = useMemo(() => appsOf([...targets, ...previews], fleet?.region), [targets, previews, fleet]);
   const isOperator = mayOperate(useSession());
   const [query, setQuery] = useSearchParams();
   const [text, health] = [query.get('q') ?? '', query.get('health')];
   const ahead = useMemo(() => aheadIn(fleet?.batches), [fleet]);
-  const shown = useMemo(() => listed(targets, ahead, text, health), [targets, ahead, text, health]);
+  const shown = useMemo(() => listed(apps, ahead, text, health), [apps, ahead, text, health]);
   // The graph is drawn after the list, in a task of its own.
   const related = useDeferredValue(
-    useMemo(() => ({ targets, ahead, shown }), [targets, ahead, shown]),
+    useMemo(
+      () => ({ targets, ahead, shown: shown.flatMap(({ status, parts }) => [status, ...parts]) }),
+      [targets, ahead, shown],
+    ),
     null,
   );
   const search = useRef<HTMLInputElement>(null);
@@ -42,23 +49,27 @@ export default function Fleet() {
     setQuery(next, { replace: true });
   };
   if (fleet === null) return null;
-  const isEmpty = targets.every(({ target }) => target === OBSERVER);
+  const isEmpty = apps.every(({ status }) => status.target === OBSERVER);
   const others = fleet.machines?.filter((one) => one.targets.length > 0).length ?? 0;
-  const counts = Map.groupBy(targets, (target) => target.health);
+  const counts = Map.groupBy(apps, (app) => app.health);
 
   return (
     <>
-      <div className="row">
+      <div className="row fleet-head">
         <h1>Services</h1>
         <span className="muted fleet-count">{others > 0 && `on ${counted(others + 1, 'machine')}`}</span>
         {isOperator && !isEmpty && (
           <>
-            {!targets.some(({ freezes }) => freezes.some(isFleetWide)) && (
-              <ActionButton action={{ kind: 'freeze', verb: 'engage', target: null }}>Freeze deployments</ActionButton>
-            )}
             <Link href="/new" className="button primary">
               New service
             </Link>
+            {!targets.some(({ freezes }) => freezes.some(isFleetWide)) && (
+              <Menu label="More">
+                <ActionButton action={{ kind: 'freeze', verb: 'engage', target: null }}>
+                  Freeze deployments
+                </ActionButton>
+              </Menu>
+            )}
           </>
         )}
       </div>
@@ -67,25 +78,27 @@ export default function Fleet() {
         <div className="card empty">
           <Mark size={56} />
           <h2>No service yet</h2>
-          <p>Name a Git repository or an image. Idunn starts it, backs it up and keeps it running.</p>
+          <p>Bring a repository, an image or a compose file. Idunn starts it, backs it up and keeps it running.</p>
           <Link href="/new" className="button primary">
             Add your first service
           </Link>
         </div>
       )}
-      {targets.length > 0 && (
+      {apps.length > 0 && (
         <>
           <search className="row fleet-filters">
-            {HEALTHS.filter((each) => counts.has(each) || each === health).map((each) => (
-              <button
-                key={each}
-                type="button"
-                aria-pressed={each === health}
-                onClick={() => filter('health', each === health ? '' : each)}
-              >
-                <Health health={each} /> <span className="number">{counts.get(each)?.length ?? 0}</span>
-              </button>
-            ))}
+            <div className="fleet-healths">
+              {HEALTHS.filter((each) => counts.has(each) || each === health).map((each) => (
+                <button
+                  key={each}
+                  type="button"
+                  aria-pressed={each === health}
+                  onClick={() => filter('health', each === health ? '' : each)}
+                >
+                  <Health health={each} /> <span className="number">{counts.get(each)?.length ?? 0}</span>
+                </button>
+              ))}
+            </div>
             <input
               ref={search}
               type="search"
@@ -97,7 +110,7 @@ export default function Fleet() {
             />
           </search>
           {shown.length > 0 ? (
-            <ServiceTable targets={shown} ahead={ahead} />
+            <AppList apps={shown} ahead={ahead} />
           ) : (
             <p className="card empty" role="status">
               No service matches. <Link href="/">Show all</Link>

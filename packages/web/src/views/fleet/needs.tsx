@@ -3,6 +3,7 @@ import { memo, startTransition, useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { Health } from '../../components/index.ts';
 import { useLive } from '../../live/index.ts';
+import { seesAll, useSession } from '../../session.ts';
 import type { Layout, Point } from './layout.ts';
 import { type Ahead, relationsOf } from './order.ts';
 
@@ -83,10 +84,11 @@ const curveThrough = (points: readonly Point[]): string =>
 
 function Service({ name, box }: Layout['nodes'][number]) {
   const health = useLive((live) => live.target(name)?.health);
+  const absence = seesAll(useSession()) ? 'not on this server' : 'no access';
   return (
     <div className="need" title={name} style={box}>
       {health ? <Link href={`/services/${name}`}>{name}</Link> : <span>{name}</span>}
-      {health ? <Health health={health} /> : <span className="muted">not in this fleet</span>}
+      {health ? <Health health={health} /> : <span className="muted">{absence}</span>}
     </div>
   );
 }

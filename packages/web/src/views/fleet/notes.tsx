@@ -70,8 +70,11 @@ const timed = (before: string, at: string, after = '', bare = false) => (
   </>
 );
 
-/** The notes for a service's row, the worst first. A batch deploys `first` before it. */
-export function notesOf(status: TargetStatus, first?: string): readonly ReactNode[] {
+/**
+ * The notes for a service's card, the worst first. A batch deploys `first` before it. `shownFailure` is a failed
+ * transaction that the card shows already.
+ */
+export function notesOf(status: TargetStatus, first?: string, shownFailure?: string): readonly ReactNode[] {
   const { target, machine, transaction, continuity, down, away, adoption, hold, replicas, pods } = status;
   const notes: ReactNode[] = [];
   const add = (note: NoteProps, code = ''): void => {
@@ -101,11 +104,13 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
   const why = status.failed && (
     <Link href={serviceLink(target, { transaction: status.failed.transaction })}>See why</Link>
   );
+  const isFailureShown = shownFailure !== undefined && shownFailure === status.failed?.transaction;
   const incidents = besideSilence(status).map((one) => ({ ...one, remedy: remedyOf(one, hold) }));
   for (const { code, since, detail, remedy } of incidents) {
     const title = timed(`${incidentTitle(code)} for`, since, ':', true);
     if (code !== 'deployment-failed') add({ tone: 'bad', title, text: detail, remedy }, code);
-    else add({ tone: 'bad', title: timed(incidentTitle(code), since, ':'), text: detail, children: why });
+    else if (!isFailureShown)
+      add({ tone: 'bad', title: timed(incidentTitle(code), since, ':'), text: detail, children: why });
   }
   if (first) add({ tone: 'wait', title: 'Its deployment waits for that of', text: first });
   const doing = wait ? ordinaryWait(wait) : '';
@@ -122,7 +127,7 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
       text: `(${continuity.streak} in a row)`,
     });
   }
-  if (status.failed && transaction === null && incidents.length === 0 && !isNotUp(status)) {
+  if (status.failed && !isFailureShown && transaction === null && incidents.length === 0 && !isNotUp(status)) {
     add({ tone: 'warn', title: timed('Its last deployment failed', status.failed.at), children: why });
   }
   if (status.move) add({ tone: 'warn', title: 'Moving:', text: status.move.steps.at(-1) });
@@ -164,12 +169,13 @@ export function notesOf(status: TargetStatus, first?: string): readonly ReactNod
 
 function symptomsOf({ incarnations, attended, dependencies = [], route, admitted }: TargetStatus) {
   const failed = attended.filter(({ state, reading }) => state !== 'warming' && reading?.good === false);
+  const differs = incarnations.some(({ disagreements }) => disagreements.length > 0);
   const lacking = dependencies.filter(({ ready }) => !ready);
   const ended = admitted?.companions?.filter(({ state }) => state !== 'running') ?? [];
   return [
-    ...incarnations.flatMap((one) => one.disagreements.map(({ code, detail }) => [`${code}:`, detail] as const)),
+    ...(differs ? [['Idunn cannot confirm that it runs as deployed.', 'Its tab Details says why.'] as const] : []),
     ...failed.map(({ reading }) => ['Its health check fails:', reading?.said] as const),
-    ...lacking.map((one) => [`Needs ${one.provider ?? one.capability}, which is not ready:`, one.because] as const),
+    ...lacking.map((one) => [`Needs ${one.provider ?? one.capability}, which is not ready`, null] as const),
     ...ended.map(({ name, state, detail }) => [`Its worker ${name} is ${state}`, detail] as const),
     ...(route?.absent ?? []).map(({ backend, because }) => [`${backend} gets no requests:`, because] as const),
   ];

@@ -49,7 +49,7 @@ export function FleetNotices({
         <Note
           tone="warn"
           title={counted(faults.length - FAULTS_SHOWN, 'more mistake')}
-          text="stand in `idunn status`."
+          text="– `idunn status` lists them all."
         />
       )}
       {freeze && <StopNote kind="freeze" stop={freeze} target={null} />}

@@ -1,4 +1,5 @@
 import type { FleetStatus, TargetHealth, TargetStatus } from '@idunn/client';
+import type { ListedApp } from './apps.ts';
 
 /** The order of the list: worst first. */
 export const HEALTHS: readonly TargetHealth[] = [
@@ -44,22 +45,28 @@ export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
 export const isNotUp = ({ health, desired, down, away }: TargetStatus): boolean =>
   health === 'down' && desired === 'up' && down === undefined && away === undefined;
 
-function rankOf(status: TargetStatus, ahead: Ahead): number {
-  const { target, health, incidents, hold, freezes, dependencies = [] } = status;
-  const rank = target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
+function needsAttention(status: TargetStatus, ahead: Ahead): boolean {
+  const { target, health, incidents, hold, freezes, maintenance, failed, dependencies = [] } = status;
   const isStopped = [...freezes, hold].some((stop) => stop !== null && !isFleetWide(stop));
-  const isMarked = isStopped || incidents.length > 0 || ahead.has(target) || dependencies.some(({ ready }) => !ready);
-  return isMarked || status.maintenance || isNotUp(status) ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
+  const waits = health === 'waiting' || ahead.has(target) || dependencies.some(({ ready }) => !ready);
+  return isStopped || waits || incidents.length > 0 || Boolean(maintenance ?? failed) || isNotUp(status);
 }
 
-/** The matching targets, those with problems first. `targets` are sorted by name, and keep that order within a rank. */
-export function listed(targets: readonly TargetStatus[], ahead: Ahead, text: string, health: string | null) {
+function rankOf({ status, health, parts }: ListedApp, ahead: Ahead): number {
+  const rank = status.target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
+  const isMarked = [status, ...parts].some((one) => needsAttention(one, ahead));
+  return isMarked ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
+}
+
+/** The matching apps, those with problems first. They keep their order within a rank. */
+export function listed(apps: readonly ListedApp[], ahead: Ahead, text: string, health: string | null): ListedApp[] {
   const wanted = text.trim().toLowerCase();
-  return targets
-    .filter((one) => (health === null || one.health === health) && one.target.includes(wanted))
-    .map((target) => ({ target, rank: rankOf(target, ahead) }))
+  return apps
+    .filter((app) => health === null || app.health === health)
+    .filter(({ status, parts, previews }) => [status, ...parts, ...previews].some((one) => one.target.includes(wanted)))
+    .map((app) => ({ app, rank: rankOf(app, ahead) }))
     .sort((one, other) => one.rank - other.rank)
-    .map(({ target }) => target);
+    .map(({ app }) => app);
 }
 
 export interface Relation {
@@ -85,6 +92,8 @@ export function relationsOf(
   const place = new Map(wanted.map(({ target }, index) => [target, index]));
   const placeOf = ({ dependent, provider }: Relation): number =>
     Math.min(place.get(dependent) ?? place.size, place.get(provider) ?? place.size);
+  // An app's card shows its parts, so the graph leaves out what lies inside one app.
+  const owners = new Map(targets.map(({ target, partOf }) => [target, partOf ?? target]));
   const all = targets
     .flatMap(({ target: dependent, dependencies = [] }): Relation[] => [
       ...dependencies.map(({ provider, capability, kind, ready }) => ({
@@ -97,6 +106,7 @@ export function relationsOf(
         .filter((other) => !dependencies.some(({ provider }) => provider === other))
         .map((provider) => ({ dependent, provider, kind: 'waits for', ready: true })),
     ])
+    .filter(({ dependent, provider }) => owners.get(dependent) !== owners.get(provider))
     .filter((relation) => placeOf(relation) < place.size)
     .sort((one, other) => placeOf(one) - placeOf(other));
   const shown = all.slice(0, limit);

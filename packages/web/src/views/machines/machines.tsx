@@ -11,6 +11,7 @@ import { useFleet, useLive } from '../../live/index.ts';
 import { Agents } from './agents.tsx';
 import { Clusters } from './clusters.tsx';
 import { Region } from './region.tsx';
+import { Resources } from './resources.tsx';
 
 const SEPARATIONS = {
   'same-user': 'Some programs share a user, so they are not protected from each other.',
@@ -27,6 +28,7 @@ export default function Machines() {
   return (
     <>
       <h1>Machines</h1>
+      <Resources fleet={fleet} />
       {fleet.region && <Region region={fleet.region} />}
       {fleet.machines && <Agents machines={fleet.machines} />}
       <Clusters />

@@ -46,7 +46,9 @@ export function Region({ region }: { readonly region: RegionAnswer }) {
           ))}
       </div>
       {services.length === 0 ? (
-        <p className="muted">No service takes part yet. Add [region] to a binding, and deploy it.</p>
+        <p className="muted">
+          No service takes part yet. <code>idunn move SERVICE MACHINE</code> puts one into the region.
+        </p>
       ) : (
         <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes', 'Action']}>
           {services.map((service) => (

@@ -3,6 +3,7 @@ import './service.css';
 import type { TargetStatus } from '@idunn/client';
 import { lazy, Suspense } from 'react';
 import { Link, useParams, useSearchParams } from 'wouter';
+import { Tabs } from '../../components/tabs.tsx';
 import { useTarget } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { serviceLink } from './bits.tsx';
@@ -70,7 +71,7 @@ function Known({ status }: { readonly status: TargetStatus }) {
     <div className="stack service">
       <Heading status={status} version={version} />
       <Troubles status={status} showsFailure={/^(?:overview|timeline)$/.test(tab.name)} />
-      <nav className="tabs" aria-label={target}>
+      <Tabs label={target} current={tab.name}>
         {TABS.filter((one) => one === tab || !empty[one.name]).map(({ name, title }) => (
           <Link
             key={name}
@@ -80,7 +81,7 @@ function Known({ status }: { readonly status: TargetStatus }) {
             {title}
           </Link>
         ))}
-      </nav>
+      </Tabs>
       <Suspense fallback={<p className="empty">Loading…</p>}>
         <tab.View status={status} version={version} />
       </Suspense>

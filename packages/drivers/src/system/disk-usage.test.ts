@@ -14,7 +14,7 @@ test('it sums the files below a root, follows no link, and gives no figure for a
   for (const name of ['one', 'a/two']) writeFileSync(join(root, name), randomBytes(65_536));
   symlinkSync(join(root, 'a'), join(root, 'link'), 'junction');
   assert.equal(Math.round(((await diskUsage(root, t.signal)) ?? 0) / 65_536), 2);
-  assert.equal(await diskUsage(root, t.signal, 3), null);
+  assert.equal(await diskUsage(root, t.signal, { limit: 3 }), null);
   assert.equal(await diskUsage(root, AbortSignal.abort()), null);
   assert.equal(await diskUsage(join(root, 'absent'), t.signal), null);
 });

@@ -1,0 +1,36 @@
+import { json } from 'node:stream/consumers';
+import { z } from 'zod';
+import type { DiskPlace } from '../../system/disk-contents.ts';
+import { ContainerEngine } from './engine.ts';
+import { call } from './http.ts';
+
+const spaceSchema = z.object({
+  LayersSize: z.number().default(0),
+  Images: z.array(z.unknown()).nullish(),
+  BuildCache: z.array(z.object({ Size: z.number(), Shared: z.boolean().optional() })).nullish(),
+});
+
+/**
+ * What an engine's images and build cache take, as `docker system df` counts it. If the engine does not say where they
+ * are, they count as not measured, on the disk of `fallback`.
+ */
+export async function enginePlaces(socket: string, fallback: string, signal: AbortSignal): Promise<DiskPlace[]> {
+  const store = await new ContainerEngine(socket).storeDirectory();
+  // Without a type, the engine would also walk every volume and container.
+  const ask = async (type: string): Promise<z.infer<typeof spaceSchema> | null> => {
+    if (store === null) return null;
+    const request = { method: 'GET', path: '/system/df', query: { type }, signal } as const;
+    const answer = await call(socket, request, async (body) => spaceSchema.parse(await json(body)));
+    return answer.ok ? answer.value : null;
+  };
+  const [images, cache] = [await ask('image'), await ask('build-cache')];
+  // Some versions of Podman list images, and report no size of their layers.
+  const isSized = images !== null && (images.LayersSize > 0 || !images.Images?.length);
+  // A shared record is a layer of an image.
+  const cacheBytes = cache && (cache.BuildCache ?? []).reduce((sum, one) => sum + (one.Shared ? 0 : one.Size), 0);
+  const place = { target: null, path: store ?? fallback };
+  return [
+    { ...place, kind: 'images', reportedBytes: isSized ? images.LayersSize : null },
+    { ...place, kind: 'build-cache', reportedBytes: cacheBytes },
+  ];
+}

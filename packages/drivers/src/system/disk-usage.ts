@@ -1,0 +1,53 @@
+import type { BigIntStats } from 'node:fs';
+import { lstat, opendir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isErrno } from '@idunn/kernel';
+
+/** A larger tree is not measured. */
+const ENTRY_LIMIT = 1_000_000;
+const BLOCK_BYTES = 512;
+
+interface WalkOptions {
+  readonly limit?: number;
+  /** The files with several links that have been counted. Walks that share this set count each file once. */
+  readonly linked?: Set<bigint>;
+  readonly skips?: (path: string, status: BigIntStats) => boolean;
+}
+
+/**
+ * The space that the files below `root` take, as `du` counts it, or `null` if that cannot be told. It follows no link
+ * below `root`, and has one call in flight, so that it never competes with the service for the disk.
+ */
+export async function diskUsage(root: string, signal: AbortSignal, options: WalkOptions = {}): Promise<number | null> {
+  const { limit = ENTRY_LIMIT, linked = new Set<bigint>(), skips } = options;
+  let [bytes, entries] = [0, 0];
+  const directories = [root];
+  for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
+    try {
+      for await (const entry of await opendir(directory)) {
+        if (++entries > limit || signal.aborted) return null;
+        const path = join(directory, entry.name);
+        // The service may delete a file meanwhile.
+        const status = await lstat(path, { bigint: true }).catch(() => null);
+        if (status === null || skips?.(path, status)) continue;
+        if (status.isDirectory()) directories.push(path);
+        bytes += uncountedBytes(status, linked);
+      }
+    } catch (error) {
+      const isSkipped = isErrno(error, 'ENOENT', 'ENOTDIR') || directory === join(root, 'lost+found');
+      if (directory === root || !isSkipped) return null;
+    }
+  }
+  return bytes;
+}
+
+/** The space of one entry, or 0 if `linked` has it under another name. */
+export function uncountedBytes(status: BigIntStats, linked: Set<bigint>): number {
+  if (status.nlink > 1n && !status.isDirectory()) {
+    // The inode goes into the low bits, because V8 hashes only those.
+    const file = (status.dev << 64n) | status.ino;
+    if (linked.has(file)) return 0;
+    linked.add(file);
+  }
+  return Number(status.blocks) * BLOCK_BYTES;
+}

@@ -1,0 +1,24 @@
+import { keptStageDirectory } from '../adapters/kept-stages.ts';
+import { recordIn } from '../adapters/release-record.ts';
+import { releaseDirectory, releasesIn } from '../adapters/release-store.ts';
+import { stepCacheDirectory } from '../cache/step-cache.ts';
+import { toolCacheDirectory } from '../cache/tool-caches.ts';
+import type { Directories } from '../fleet/directories.ts';
+import { uploadsDirectory } from '../prebuilt/uploads.ts';
+
+/** The directories of these targets' releases and build caches. Some may not exist. */
+export async function buildDirectories(
+  { cache, releases }: Pick<Directories, 'cache' | 'releases'>,
+  targets: readonly string[],
+): Promise<{ readonly target: string; readonly path: string }[]> {
+  const found: { target: string; path: string }[] = [];
+  for (const release of await releasesIn(releases)) {
+    const path = releaseDirectory(releases, release);
+    const target = (await recordIn(path))?.target;
+    if (target !== undefined && targets.includes(target)) found.push({ target, path });
+  }
+  for (const placeOf of [keptStageDirectory, stepCacheDirectory, toolCacheDirectory, uploadsDirectory]) {
+    found.push(...targets.map((target) => ({ target, path: placeOf(cache, target) })));
+  }
+  return found;
+}

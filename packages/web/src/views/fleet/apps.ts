@@ -1,0 +1,45 @@
+import type { RegionAnswer, TargetHealth, TargetStatus } from '@idunn/client';
+import { serviceStanding } from '../machines/status-text.ts';
+
+/** A service with everything that belongs to it. */
+export interface ListedApp {
+  readonly status: TargetStatus;
+  /** The service's own health, or `degraded` if only a part is in trouble. A preview never changes it. */
+  readonly health: TargetHealth;
+  readonly parts: readonly TargetStatus[];
+  readonly previews: readonly TargetStatus[];
+  /** Set if another member of the region runs it. `word` is its state there. */
+  readonly elsewhere?: { readonly home: string; readonly word: string };
+}
+
+const FAILING: readonly TargetHealth[] = ['unhealthy', 'degraded', 'unknown', 'down'];
+
+export const isFailing = ({ health }: TargetStatus): boolean => FAILING.includes(health);
+
+/** Puts parts and previews into their apps. One whose app the person cannot see stands alone. */
+export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer): ListedApp[] {
+  const names = new Set(services.map(({ target }) => target));
+  const inside = Map.groupBy(services, ({ partOf, previewOf }) =>
+    [partOf, previewOf].find((owner) => owner !== undefined && names.has(owner)),
+  );
+  const claims = new Map(region?.services.map((one) => [one.service, one]));
+  const appOf = (status: TargetStatus): ListedApp => {
+    const own = inside.get(status.target) ?? [];
+    const parts = own.filter(({ partOf }) => partOf === status.target);
+    const previews = own.filter(({ partOf }) => !partOf).map((one) => ({ ...one, health: appOf(one).health }));
+    const claim = status.away && claims.get(status.target);
+    if (region && claim?.home && claim.home !== region.machine) {
+      const { health, word } = serviceStanding(claim, region);
+      return { status, health, parts, previews, elsewhere: { home: claim.home, word } };
+    }
+    const isDegraded = ['healthy', 'asleep'].includes(status.health) && parts.some(isFailing);
+    return { status, health: isDegraded ? 'degraded' : status.health, parts, previews };
+  };
+  return (inside.get(undefined) ?? []).map(appOf);
+}
+
+/** `shop-redis` is `redis` inside `shop`. A preview also loses the digest that ends its name. */
+export function nameInside(app: string, { target, previewOf, partOf }: TargetStatus): string {
+  const name = target.startsWith(`${app}-`) ? target.slice(app.length + 1) : target;
+  return previewOf && !partOf ? name.replace(/-[0-9a-f]{6}$/, '') : name;
+}

@@ -1,0 +1,60 @@
+import { useWindowVirtualizer } from '@tanstack/react-virtual';
+import { useDeferredValue, useEffect, useRef, useState } from 'react';
+import { counted } from '../../components/index.ts';
+import { AppCard } from './app-card.tsx';
+import type { ListedApp } from './apps.ts';
+import type { Ahead } from './order.ts';
+import { useSummaries } from './summaries.ts';
+
+const CARD_PX = 104;
+/** One request covers the visible cards and their neighbours. Its range moves in steps, and not with each card. */
+const SUMMARIES = { count: 48, step: 8 };
+
+/** Renders only the visible cards. The page itself scrolls, so a phone has no scrolling box inside it. */
+export function AppList({ apps, ahead }: { readonly apps: readonly ListedApp[]; readonly ahead: Ahead }) {
+  const section = useRef<HTMLElement>(null);
+  const [topPx, setTopPx] = useState(0);
+  useEffect(() => {
+    // Notices above the list come and go.
+    const resizing = new ResizeObserver(() => setTopPx(section.current?.offsetTop ?? 0));
+    resizing.observe(document.body);
+    return () => resizing.disconnect();
+  }, []);
+  const list = useWindowVirtualizer({
+    count: apps.length,
+    getItemKey: (index) => apps[index]?.status.target ?? index,
+    estimateSize: () => CARD_PX,
+    scrollMargin: topPx,
+    overscan: 4,
+    // Asking a new card for its height would lay the page out inside React's commit. ResizeObserver reports it before
+    // paint.
+    measureElement: (card, entry, { measurementsCache }) =>
+      Math.round(
+        entry?.borderBoxSize[0]?.blockSize ??
+          measurementsCache[Number(card.getAttribute('data-index'))]?.size ??
+          CARD_PX,
+      ),
+    initialRect: { width: innerWidth, height: innerHeight },
+    useFlushSync: false,
+  });
+  // The first layout of a view loads its fonts and styles. With the cards in it, that is too much for one task.
+  const items = useDeferredValue(true, false) ? list.getVirtualItems() : [];
+  const from = Math.max(0, Math.floor((items[0]?.index ?? 0) / SUMMARIES.step) - 1) * SUMMARIES.step;
+  const summaries = useSummaries(apps.slice(from, from + SUMMARIES.count).map(({ status }) => status));
+  const paddingTop = (items[0]?.start ?? topPx) - topPx;
+  const paddingBottom = list.getTotalSize() - ((items.at(-1)?.end ?? topPx) - topPx);
+  return (
+    <section
+      ref={section}
+      className="services"
+      aria-label={`${counted(apps.length, 'service')}, trouble first`}
+      style={{ paddingTop, paddingBottom }}
+    >
+      {items.map(({ key, index }) => (
+        <div key={key} ref={list.measureElement} data-index={index} data-service={key}>
+          {apps[index] && <AppCard app={apps[index]} ahead={ahead} summary={summaries.get(String(key))} />}
+        </div>
+      ))}
+    </section>
+  );
+}

@@ -1,0 +1,36 @@
+import type { ServiceSummary, Summaries, TargetStatus } from '@idunn/client';
+import { useEffect, useRef, useState } from 'react';
+import { get } from '../../api.ts';
+import { useReadingTurn } from '../../asking.ts';
+import { after } from '../../clock.ts';
+import { useIsStale } from '../../live/index.ts';
+
+/** Scrolling and typing change the services quickly, so the page pauses between two requests. */
+const PAUSE_MS = 250;
+
+/** Changes when a deployment of the service begins, moves on or ends. */
+const versionOf = ({ transaction, admitted, static: site, asked, failed }: TargetStatus): string =>
+  [transaction?.phase, admitted?.admittedAt, site?.flippedAt, asked?.since, failed?.at].join();
+
+/** The charts and last deployments of these services, from one request at a time. */
+export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<string, ServiceSummary> {
+  const [summaries, setSummaries] = useState<ReadonlyMap<string, ServiceSummary>>(new Map());
+  const [answered, setAnswered] = useState('');
+  const isAsking = useRef(false);
+  const isStale = useIsStale();
+  const targets = services.map(({ target }) => target).join();
+  const wanted = [useReadingTurn(), targets, ...services.map(versionOf)].join();
+  useEffect(() => {
+    if (isAsking.current || isStale || wanted === answered || targets === '') return;
+    isAsking.current = true;
+    void (async () => {
+      const answer = await get<Summaries>(`/v1/summaries?targets=${targets}`);
+      setSummaries(new Map(answer.ok ? answer.value.services.map((one) => [one.target, one]) : []));
+      after(PAUSE_MS, () => {
+        isAsking.current = false;
+        setAnswered(wanted);
+      });
+    })();
+  }, [wanted, answered, isStale]);
+  return summaries;
+}

@@ -1,0 +1,31 @@
+import type { MachineDisks } from '@idunn/client';
+
+export type MeasuredDisk = MachineDisks['disks'][number];
+type Content = MeasuredDisk['contents'][number];
+export type DiskShare = Pick<Content, 'bytes' | 'isPartial'>;
+
+/** The kinds that an app can own. */
+export const APP_KINDS = ['data', 'backups', 'builds', 'logs'] as const;
+
+export function shareOf(contents: readonly Content[], kind?: Content['kind']): DiskShare {
+  const own = contents.filter((one) => kind === undefined || one.kind === kind);
+  return { bytes: own.reduce((sum, { bytes }) => sum + bytes, 0), isPartial: own.some(({ isPartial }) => isPartial) };
+}
+
+/** The kinds that take space. `rest` is missing if files share blocks, and so add up to more than the disk holds. */
+export function sharesByKind({ contents, totalBytes, freeBytes }: MeasuredDisk) {
+  const known = ([...APP_KINDS, 'images', 'build-cache'] as const).map((kind) => ({
+    kind,
+    ...shareOf(contents, kind),
+  }));
+  const rest = { kind: 'rest' as const, bytes: totalBytes - freeBytes - shareOf(contents).bytes, isPartial: false };
+  return [...known, rest].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
+}
+
+/** What each app keeps with its parts and previews, the largest first. The app `null` is Idunn itself. */
+export function sharesByApp({ contents }: MeasuredDisk, appOf: (target: string) => string) {
+  const owned = contents.filter(({ kind }) => APP_KINDS.some((one) => one === kind));
+  return [...Map.groupBy(owned, ({ target }) => target && appOf(target))]
+    .map(([app, own]) => ({ app, contents: own, total: shareOf(own) }))
+    .sort((one, other) => other.total.bytes - one.total.bytes);
+}
