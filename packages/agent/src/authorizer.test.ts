@@ -303,12 +303,13 @@ const CALLS_BY_POWER = {
   backups: 'backups.take,check,tryOut,list,remove servers.placeSnapshot',
   offsite: 'certificates.send backups.read',
   migrations: 'migration.rehearse,backUp,run,isUnchanged,whyUnshared,discardUndo,moveIn',
-  restore: 'backups.write restore.verify,replace',
+  restore: 'backups.write,upload restore.verify,replace',
   secrets: 'secrets.give',
   contracts: 'contracts.check',
   keys: 'keys.create,newest,rotate',
   exec: 'exec.start transfers.scrubbed',
-  compose: 'projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned containers.newerImages',
+  compose: `projects.tryEngine,proposeRoot,createRoot,forgetDraft,outline,survey,abandoned
+    containers.newerImages,database`,
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download,image',
 };

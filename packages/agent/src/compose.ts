@@ -42,6 +42,7 @@ const LOGGED: ReadonlySet<string> = new Set([
   'exec.start',
   'backups.read',
   'backups.write',
+  'backups.upload',
   'certificates.send',
   'backups.tryOut',
   'site.flip',

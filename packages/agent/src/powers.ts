@@ -47,6 +47,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   backups: 'backups',
   'backups.read': 'offsite',
   'backups.write': 'restore',
+  'backups.upload': 'restore',
   'certificates.send': 'offsite',
   restore: 'restore',
   migration: 'migrations',

@@ -42,7 +42,7 @@ import { ExecRegistry } from './exec/registry.ts';
 import { runsAsRoot } from './exec/runs-as-root.ts';
 import { createExecService } from './exec/service.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
-import { appStatus, previewStatus, sourceStatus } from './fleet/apps.ts';
+import { appStatus, coveredParts, previewStatus, serverStatus, sourceStatus } from './fleet/apps.ts';
 import { plannedPolicy } from './fleet/planned-policy.ts';
 import { forwardedCheck } from './forwarded-check.ts';
 import { createGraph } from './graph/graph.ts';
@@ -146,7 +146,9 @@ export function apiParts(
       }
       return found;
     },
+    coveredParts: (app) => coveredParts(fleet.last.fleet, app),
     appOf: (target) => ({
+      ...serverStatus(fleet.last.fleet, target),
       ...appStatus(fleet.last.fleet, target),
       ...previewStatus(fleet.last.fleet, target),
       ...sourceStatus(fleet.last.fleet, target),

@@ -267,5 +267,6 @@ export { loadUntar } from './prebuilt/files.ts';
 export { clientCommand } from './project/database-clients.ts';
 export { type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { canServeInternal } from './proxies/check.ts';
+export { SERVER_LOGIN } from './servers/programs.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
 export { toolsDirectory } from './tools/store.ts';

@@ -66,6 +66,8 @@ export const backup = z.object({
   parts: z.exactOptional(
     z.array(z.object({ target: z.string(), file: z.string().nullable(), bytes: z.exactOptional(z.int()) })),
   ),
+  /** `actor` has uploaded it. */
+  isUploaded: z.exactOptional(z.literal(true)),
   /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */
   offsite: z.exactOptional(z.boolean()),
   /** In a listing: its last trial, if the service's recent history has one. */
@@ -118,6 +120,24 @@ export const openedBackup = backupTrial.pick({ target: true, file: true, notes: 
   variables: z.record(z.string(), z.string()),
 });
 
+export const backupDownloadRequest = z.strictObject({ file: backupFile });
+
+/** `ticket` fetches the file once, within a minute. */
+export const backupDownload = z.object({
+  schema: z.literal('idunn.backup-download/v1'),
+  ticket: z.string(),
+  name: z.string(),
+});
+
+/** The next piece begins at `receivedBytes`. `file` is `null` until the last one has come, and all is verified. */
+export const backupUpload = z.object({
+  schema: z.literal('idunn.backup-upload/v1'),
+  receivedBytes: z.int(),
+  file: z.string().nullable(),
+});
+
+export type BackupDownload = z.infer<typeof backupDownload>;
+export type BackupUpload = z.infer<typeof backupUpload>;
 export type BackupTrial = z.infer<typeof backupTrial>;
 export type OpenedBackup = z.infer<typeof openedBackup>;
 export type BackupRequest = z.infer<typeof backupRequest>;

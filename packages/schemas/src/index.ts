@@ -7,6 +7,7 @@ export * from './certificates.ts';
 export * from './command.ts';
 export * from './common.ts';
 export * from './daemon.ts';
+export * from './databases.ts';
 export * from './domains.ts';
 export * from './event.ts';
 export * from './exec.ts';

@@ -171,6 +171,10 @@ export const targetStatus = z.object({
   isImage: z.exactOptional(z.literal(true)),
   /** The app that it is a server or sibling of. */
   partOf: z.exactOptional(z.string()),
+  /** Another app uses this part too, so a role for its own app does not cover it. */
+  isShared: z.exactOptional(z.literal(true)),
+  /** Only for a database server. `backedUpWith` is the service whose backups take its data along. */
+  server: z.exactOptional(z.object({ kind: z.string(), backedUpWith: z.string().nullable() })),
   /** The service that it is a preview of, or a part of such a preview. */
   previewOf: z.exactOptional(z.string()),
   stagingOf: z.exactOptional(z.string()),

@@ -43,6 +43,9 @@ export async function post<T>(path: string, body: unknown, signal?: AbortSignal)
   return read(await request(path, { method: 'POST', headers, body: JSON.stringify(body), signal: signal ?? null }));
 }
 
+export const postBytes = async <T>(path: string, body: Blob): Promise<Answer<T>> =>
+  read(await request(path, { method: 'POST', headers: { 'content-type': 'application/octet-stream' }, body }));
+
 /**
  * The result of a GET; `null` until it arrives, or if `path` is `null`. A new `refreshKey` refetches, and the old
  * result stays meanwhile.

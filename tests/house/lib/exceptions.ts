@@ -196,6 +196,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/scrub/sqlite.ts`, rule: 'write', because: 'replaces a database by its rewritten file' },
   { path: `${drivers}/state/backups/assemble.ts`, rule: 'write', because: 'makes a backup of fetched stores' },
   { path: `${drivers}/state/backups/receive.ts`, rule: 'write', because: 'stores a backup from another machine' },
+  { path: `${drivers}/state/backups/transfer.ts`, rule: 'write', because: 'stores an uploaded backup' },
   { path: `${drivers}/state/backups/take.ts`, rule: 'write', because: 'completes a backup and names it' },
   { path: `${drivers}/state/backups/directory.ts`, rule: 'write', because: 'deletes a backup' },
   { path: `${drivers}/state/backups/parts/changes.ts`, rule: 'write', because: 'writes a backup in parts' },

@@ -13,6 +13,8 @@ type AddedByDaemon =
   | 'health'
   | 'commitSubject'
   | 'partOf'
+  | 'isShared'
+  | 'server'
   | 'parts'
   | 'previewOf'
   | 'stagingOf'

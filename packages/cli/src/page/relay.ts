@@ -7,7 +7,8 @@ import { readUpTo } from '../edge/secret-input.ts';
 
 /** Below the ports that a fleet assigns to its services, and below Linux's ephemeral ports. */
 const PORTS = { from: 17_000, count: 2_900, tries: 20 };
-const BODY_LIMIT_BYTES = 256 * 1024;
+/** The largest request is one piece of an uploaded backup. */
+const BODY_LIMIT_BYTES = 1024 * 1024;
 const CONNECTIONS_LIMIT = 128;
 
 /** The only headers that are forwarded to the daemon. None of them frames a request or identifies the requester. */

@@ -149,7 +149,12 @@ export interface ApiParts {
   /** From the last reading of the bindings. */
   appOf?(
     target: string,
-  ): Pick<TargetStatus, 'partOf' | 'parts' | 'previewOf' | 'stagingOf' | 'allowsPreviews' | 'hasNoRepository'>;
+  ): Pick<
+    TargetStatus,
+    'partOf' | 'parts' | 'isShared' | 'server' | 'previewOf' | 'stagingOf' | 'allowsPreviews' | 'hasNoRepository'
+  >;
+  /** The parts that a role for this app covers now. */
+  readonly coveredParts?: ((app: string) => readonly string[]) | undefined;
   version(): Promise<Version>;
   /** Reloads the fleet's files. Naming one target in `about` is cheaper, and still returns the whole fleet. */
   fleet(about?: string): Promise<Outcome<FleetAnswer>>;

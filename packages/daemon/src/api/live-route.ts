@@ -23,14 +23,27 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
     const [life, version] = splitId(String(request.headers['last-event-id']));
     const stream = beginEvents(reply);
     const signal = AbortSignal.any([gone, closing.signal]);
-    const steps = watch.follow(life === events.life ? version : null, signal);
-    const texts = asEvents(steps, events.life, visitors.get(request.raw));
+    const visitor = visitors.get(request.raw);
+    const steps = visitor?.services
+      ? followVisible(watch, visitor, signal)
+      : watch.follow(life === events.life ? version : null, signal);
+    const texts = asEvents(steps, events.life, visitor);
     await pipeline(texts, stream, { signal }).catch((err: unknown) => {
       if (!signal.aborted) request.log.error({ err }, 'the live status cannot be read');
     });
     return null;
   });
   return watch;
+}
+
+/** Sends the full status again whenever a part comes into a person's sight, or leaves it. */
+async function* followVisible(watch: LiveWatch, visitor: ApiVisitor, signal: AbortSignal): AsyncGenerator<LiveStep> {
+  let visible = String(visitor.services);
+  for await (const step of watch.follow(null, signal)) {
+    const before = visible;
+    visible = String(visitor.services);
+    yield visible === before ? step : watch.whole();
+  }
 }
 
 async function* asEvents(steps: AsyncIterable<LiveStep>, life: string, visitor?: ApiVisitor): AsyncGenerator<string> {

@@ -69,6 +69,12 @@ export class LiveWatch {
     }
   }
 
+  /** The full status, as last read. */
+  whole(): LiveStep {
+    const at = new Date(this.#parts.clock.wallMs()).toISOString();
+    return { messages: this.#copy.since(null, at), version: this.#copy.version };
+  }
+
   async #run(): Promise<void> {
     this.#running = true;
     try {

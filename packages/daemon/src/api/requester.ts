@@ -21,8 +21,8 @@ export interface ApiVisitor extends Requester {
   whyNotPermitted(request: FastifyRequest): Promise<Refusal | null>;
   /** Whether the caller may see a target's events. If omitted, the caller sees all. */
   readonly sees?: (target: string) => boolean;
-  /** Set for a person who was invited to only these services. */
-  readonly services?: readonly string[];
+  /** Set for a person who was invited to only some apps: those apps, and the parts that they have now. */
+  readonly services?: readonly string[] | undefined;
   /** Returns the part of a route's answer that such a person may see. */
   readonly narrow?: (route: string, answer: unknown) => unknown;
 }

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
-import type { BackupFile } from '@idunn/drivers';
+import { type BackupFile, isUploadedBackup } from '@idunn/drivers';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { nextTime } from '@idunn/release';
@@ -98,7 +98,8 @@ export function composeBackups(
     const ofProject = project && {
       project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
     };
-    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...ofProject };
+    const uploaded = isUploadedBackup(file) && { isUploaded: true as const };
+    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...ofProject, ...uploaded };
   };
   const answered = async (one: Outcome<BackupFile>): Promise<Outcome<BackupAnswer>> =>
     one.ok ? ok(answerOf(one.value, await keeper.snapshotsOf(one.value.manifest.target))) : one;

@@ -4,7 +4,7 @@ import type { Hosts } from '../machines/hosts.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';
 
 export interface BackupShipment {
-  /** The service that the backup is of, and its file on `from`. It must not be in parts. */
+  /** The service that the backup is of, and its file on `from`. */
   readonly target: string;
   readonly file: string;
   readonly from: string;

@@ -8,6 +8,9 @@ const NAMES = {
   postgres: /^(?:postgres(?:ql)?|postgis|pgvector|pgvecto-rs|pgautoupgrade|paradedb|timescaledb(?:-ha)?)$/,
   mysql: /^(?:mysql|mariadb|percona)(?:-server)?$/,
   redis: /^(?:redis|valkey)$/,
+  mariadb: /^mariadb(?:-server)?$/,
+  valkey: /^valkey$/,
+  mongo: /^mongo(?:db)?$/,
 } as const;
 
 export const runsServer = ({ name, image }: ProjectContract['services'][number], kind: keyof typeof NAMES): boolean =>

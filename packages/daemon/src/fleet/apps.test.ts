@@ -6,7 +6,7 @@ import { storedAs } from '../offsite/layout.ts';
 import { possibleLoss } from '../offsite/possible-loss.ts';
 import { isCovered, lacksOf } from '../offsite/settings.ts';
 import { recoveryOf } from '../records-tool/recover.ts';
-import { appStatus, snapshotParts } from './apps.ts';
+import { appStatus, coveredParts, serverStatus, snapshotParts } from './apps.ts';
 import type { FleetReading } from './fleet-source.ts';
 
 const GIT = { origin: 'https://git.example.org/shop', ref: 'refs/heads/main' };
@@ -101,4 +101,26 @@ test('the possible loss is by the oldest upload that a restore would need', () =
   assert.equal(possibleLoss(fleet, 'shop', undefined)?.kind, 'unknown');
   const { offsite: _, ...without } = fleet;
   assert.equal(possibleLoss(without, 'shop', undefined)?.kind, 'everything');
+});
+
+test('a role for an app covers its parts, except one that another app uses', () => {
+  const fleet = fleetWith({});
+  const coveredWith = (target: string, settings: object): string => {
+    const binding = { target, secret: {}, ...fleet.bindings.get(target)?.binding, ...settings };
+    const bindings = new Map<string, unknown>(fleet.bindings).set(target, { binding });
+    return coveredParts({ ...fleet, bindings } as Fleet, 'shop').join(' ');
+  };
+  const link = { cache: { service: 'shop-redis' } };
+  assert.equal(coveredWith('shop-api', { link }), 'shop-postgres shop-redis shop-api');
+  assert.equal(coveredWith('blog', { link }), 'shop-postgres shop-api');
+  assert.equal(coveredWith('blog', { secret: { db: { server: 'shop-postgres' } } }), 'shop-redis shop-api');
+  assert.equal(coveredWith('shop-redis', { credential: [{ targets: ['shop', 'faulty'] }] }), 'shop-postgres shop-api');
+  assert.deepEqual(coveredParts(fleet, 'shop-api'), []);
+});
+
+test('a server names the app whose backups hold its data', () => {
+  for (const server of ['shop-postgres', 'shop-redis']) {
+    assert.equal(serverStatus(fleetWith({}), server).server?.backedUpWith, 'shop');
+    assert.equal(serverStatus(fleetWith({ state: undefined }), server).server?.backedUpWith, null);
+  }
 });

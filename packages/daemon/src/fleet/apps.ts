@@ -11,9 +11,42 @@ function appOf({ bindings, parts }: Bound, target: string): Binding | null {
   return app !== undefined && parts?.has(app) === true ? (bindings.get(app)?.binding ?? null) : null;
 }
 
-export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'partOf' | 'parts'> {
+/** Each message of the live status asks for this, so it is computed once for each reading of the bindings. */
+const sharedByReading = new WeakMap<Bound, ReadonlySet<string>>();
+
+/** The services that another app links to or logs in to, or that give it a secret. */
+function sharedIn(fleet: Bound): ReadonlySet<string> {
+  const known = sharedByReading.get(fleet);
+  if (known !== undefined) return known;
+  const ownerOf = (target: string): string => appOf(fleet, target)?.target ?? target;
+  const shared = new Set<string>();
+  for (const [target, { binding }] of fleet.bindings) {
+    const isOutside = (other: string): boolean => ownerOf(other) !== ownerOf(target);
+    const links = Object.values(binding.link ?? {}).map(({ service }) => service);
+    const logins = Object.values(binding.secret).flatMap(({ server }) => server ?? []);
+    for (const used of [...links, ...logins].filter(isOutside)) shared.add(used);
+    if (binding.credential?.some(({ targets }) => targets.some(isOutside))) shared.add(target);
+  }
+  sharedByReading.set(fleet, shared);
+  return shared;
+}
+
+/** The parts that a role for this app covers. Whoever controls a shared part would control another app's data. */
+export const coveredParts = (fleet: Bound, app: string): readonly string[] =>
+  fleet.parts?.get(app)?.flatMap(({ target }) => (sharedIn(fleet).has(target) ? [] : target)) ?? [];
+
+export function serverStatus(fleet: Bound, target: string): Pick<TargetStatus, 'server'> {
+  const binding = fleet.bindings.get(target)?.binding;
+  const kind = parseServer(binding?.source.server)?.kind;
+  if (kind === undefined) return {};
+  const owners = storesIn(fleet, target);
+  const owner = owners.find((one) => one === binding?.part_of) ?? owners[0];
+  return { server: { kind, backedUpWith: snapshotTaker(fleet, target)?.target ?? owner ?? null } };
+}
+
+export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'isShared'> {
   const app = appOf(fleet, target);
-  if (app !== null) return { partOf: app.target };
+  if (app !== null) return { partOf: app.target, ...(sharedIn(fleet).has(target) && { isShared: true }) };
   const own = fleet.bindings.get(target)?.binding.source;
   const parts = fleet.parts?.get(target)?.map(({ target: part, source }) => {
     const server = parseServer(source.server)?.kind;

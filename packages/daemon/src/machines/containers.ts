@@ -48,6 +48,10 @@ export function fleetContainers(
       read(target, (containers) => containers.newerImages(target, ...rest)).then((found) =>
         found.ok ? found.value : found,
       ),
+    database: (target, ...rest) =>
+      read(target, (containers) => containers.database(target, ...rest)).then((found) =>
+        found.ok ? found.value : found,
+      ),
     usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
     writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
   };

@@ -52,8 +52,11 @@ const COOKIES_LIMIT = 32;
  */
 export function credentialOf(origin: string, headers: IncomingHttpHeaders): Credential | null {
   const key = headers['idunn-session-key'];
+  return typeof key === 'string' ? { origin, key, cookies: cookiesOf(origin, headers) } : null;
+}
+
+export function cookiesOf(origin: string, headers: IncomingHttpHeaders): readonly string[] {
   const prefix = `${cookieName(origin)}=`;
   const named = (headers.cookie ?? '').split(/;\s*/).filter((one) => one.startsWith(prefix));
-  const cookies = named.slice(-COOKIES_LIMIT).map((one) => one.slice(prefix.length));
-  return typeof key === 'string' ? { origin, key, cookies } : null;
+  return named.slice(-COOKIES_LIMIT).map((one) => one.slice(prefix.length));
 }

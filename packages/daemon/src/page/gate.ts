@@ -13,13 +13,13 @@ import type { z } from 'zod';
 import { readBody, send } from '../api/answer.ts';
 import { visitors } from '../api/requester.ts';
 import { bareServer } from '../api/server.ts';
-import { cookieLine, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
+import { cookieLine, cookiesOf, credentialOf, PAGE_HEADERS, whyNotOurHost, whyNotOurOrigin } from './browser.ts';
 import { pageFiles } from './page-files.ts';
 import type { Passkeys } from './passkeys.ts';
 import type { Routed } from './permit.ts';
 import type { SessionRecord } from './record.ts';
 import { type Entrance, letsIn, type OpenedSession, type SessionStore } from './sessions.ts';
-import { sessionVisitor } from './visitor.ts';
+import { type AppLookup, sessionVisitor } from './visitor.ts';
 
 export const FAILURES_LIMIT = 20;
 export const FAILURES_WINDOW_MS = 60_000;
@@ -29,9 +29,11 @@ const TIMER_LIMIT_MS = 2 ** 31 - 1;
 /** The longest that browsers keep a cookie. A person's session is renewed in its record alone. */
 const COOKIE_LIMIT_MS = 400 * 86_400_000;
 const LOGIN_LIMIT_BYTES = 24 * 1024;
+/** A browser's own download sends no key. Its ticket stands in, because only a request with the key gets one. */
+const DOWNLOAD = /^GET \/v1\/targets\/[a-z0-9-]+\/backups\/download\?ticket=[\w-]+$/;
 const ENDED = refusal('login-needed', 'The session has expired, or was ended.');
 
-export interface GateOptions extends Pick<Routed, 'targetOf'> {
+export interface GateOptions extends Pick<Routed, 'targetOf'>, AppLookup {
   /** Handles the requests of logged-in sessions. */
   readonly api: Pick<FastifyInstance, 'routing'>;
   readonly sessionStore: SessionStore;
@@ -124,6 +126,10 @@ export function pageGate(options: GateOptions): FastifyInstance {
     if (isFile) return site(request, reply);
     // The gate's own routes are those of the login.
     if (!request.is404) return undefined;
+    if (DOWNLOAD.test(`${method} ${url}`)) {
+      const owner = await sessionStore.findByCookie(origin, cookiesOf(origin, headers));
+      return owner !== null && letsIn(entrance, owner) ? passOn(owner, request, reply) : fail(reply, ENDED);
+    }
     const credential = credentialOf(origin, headers);
     if (credential === null) return send(reply, refused(refusal('login-needed', 'This browser is not logged in.')));
     const record = await sessionStore.find(credential);

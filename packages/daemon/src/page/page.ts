@@ -14,7 +14,9 @@ import { type Entrance, type SessionDeps, SessionStore } from './sessions.ts';
 
 const DEFAULT_LIFETIME_MS = 12 * 3_600_000;
 
-export interface PageOptions extends SessionDeps, Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf' | 'webhook'> {
+export interface PageOptions
+  extends SessionDeps,
+    Pick<GateOptions, 'api' | 'timers' | 'log' | 'targetOf' | 'apps' | 'webhook'> {
   /** The directory of the built page, if it is not the one of this installation. */
   readonly site?: string;
   readonly domain?: DashboardDeps;

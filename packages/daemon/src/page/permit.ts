@@ -10,6 +10,8 @@ export interface Routed {
   readonly nowMs: number;
   /** The target of a transaction or a release; `null` if there is none. */
   targetOf(transaction: string): Promise<string | null>;
+  /** Whether an app has parts, and a role for it covers them all. */
+  coversAllParts?(app: string): boolean;
 }
 
 /** The least role that allows a request. `null`: none does. */
@@ -32,10 +34,12 @@ function only(fields: string, rule: (asked: Routed) => Need = () => 'operate'): 
 const ofOwnBackup = ({ body: { target, file = '' } }: Routed): Need =>
   typeof file === 'string' && !file.includes('/') ? stewardOf(target) : null;
 
-/** The steward of an app need not be that of its parts. */
+/** The steward of an app is not that of a part which another app uses too. */
 function ofRestore(asked: Routed): Need {
   const need = ofOwnBackup(asked);
-  return need !== null && 'withParts' in asked.body ? 'operate' : need;
+  return need !== null && 'withParts' in asked.body && asked.coversAllParts?.(String(asked.body['target'])) !== true
+    ? 'operate'
+    : need;
 }
 
 /** Every route that a session may call, and the role that it needs. All else is refused. */
@@ -107,6 +111,15 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/backups': (asked) => ('to' in asked.body ? null : ofBody(asked)),
   'POST /v1/backups/verify': only('target file', ofOwnBackup),
   'POST /v1/backups/try': only('target file', ofOwnBackup),
+  'POST /v1/targets/:target/backups/download': only('file', ({ params, body, ...rest }) =>
+    ofOwnBackup({ ...rest, params, body: { ...body, ...params } }),
+  ),
+  'GET /v1/targets/:target/backups/download': ofPath,
+  // A backup can hold code and name images, which a steward may bring only through the repository.
+  'POST /v1/targets/:target/backups/upload': 'operate',
+  'GET /v1/targets/:target/databases': 'view',
+  // This login may do more than the app's own.
+  'POST /v1/targets/:target/databases/password': only('name'),
   // A steward may only set a new freeze or hold. Clearing or replacing one would overrule the operator.
   'POST /v1/stops': (asked) =>
     asked.body['state'] === 'engaged' && asked.body['since'] === null ? ofBody(asked) : 'operate',

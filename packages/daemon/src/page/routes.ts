@@ -24,7 +24,7 @@ export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' 
  */
 export function pageRoutes(
   api: FastifyInstance,
-  parts: Pick<ApiParts, 'requester' | 'engine' | 'release' | 'fleet' | 'clock' | 'timers'>,
+  parts: Pick<ApiParts, 'requester' | 'engine' | 'release' | 'fleet' | 'clock' | 'timers' | 'appOf' | 'coveredParts'>,
   context: PageContext,
 ): Pick<PeopleStore, 'forgetService'> & { start(): Promise<void>; origin(): Promise<string | null> } {
   const { clock, timers } = parts;
@@ -32,7 +32,7 @@ export function pageRoutes(
   let loaded: ReturnType<typeof openPage> | null = null;
   const page = (): ReturnType<typeof openPage> =>
     (loaded ??= import('./page.ts').then((one) =>
-      one.openPage({ ...context, api, clock, timers, log: api.log, targetOf }),
+      one.openPage({ ...context, api, clock, timers, log: api.log, targetOf, apps: parts }),
     ));
   const address = async () => (await page()).address(context.fleet().id, context.fleet().page ?? null);
   api.addHook('preClose', async () => (await loaded)?.close());

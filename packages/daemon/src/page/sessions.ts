@@ -82,6 +82,13 @@ export class SessionStore {
     return (await this.list()).find((one) => one.origin === origin && fits(one)) ?? null;
   }
 
+  /** A service on another port gets the cookie too, so the request must also bring a secret of its own. */
+  async findByCookie(origin: string, cookies: readonly string[]): Promise<SessionRecord | null> {
+    const digests = cookies.map(digestOf);
+    const fits = ({ proof }: SessionRecord): boolean => proof.state === 'open' && digests.includes(proof.cookie);
+    return (await this.list()).find((one) => one.origin === origin && fits(one)) ?? null;
+  }
+
   link(by: Requester, { lifetimeMs, ...grant }: Grant): Promise<Outcome<{ record: SessionRecord; secret: string }>> {
     return this.#inTurn(async () => {
       if ((await this.list()).filter(({ person }) => !person).length >= SESSIONS_LIMIT) {

@@ -1,24 +1,40 @@
 import type { Requester } from '@idunn/authority';
+import type { PageRole } from '@idunn/client';
 import type { Clock } from '@idunn/kernel';
+import type { ApiParts } from '../api/deps.ts';
 import { type ApiVisitor, fieldsOf, patternOf } from '../api/requester.ts';
 import { type Routed, whyNotListed, whyNotPermitted } from './permit.ts';
 import { NARROWED, whyUnseen } from './sight.ts';
+
+export interface AppLookup {
+  readonly apps?: Pick<ApiParts, 'appOf' | 'coveredParts'>;
+}
 
 /** A session of the page as the API checks it, whether it logged in here or on another member. */
 export function sessionVisitor(
   { actor, tenant }: Requester,
   rights: Exclude<ApiVisitor['rights'], 'tenant'>,
-  deps: Pick<Routed, 'targetOf'> & { readonly clock: Pick<Clock, 'wallMs'> },
+  deps: Pick<Routed, 'targetOf'> & AppLookup & { readonly clock: Pick<Clock, 'wallMs'> },
 ): ApiVisitor {
   const { roles, services } = 'roles' in rights ? rights : { roles: rights, services: null };
+  // The session names only apps. Their parts are looked up at each use, and in a region by the app's home.
+  const partsOf = (app: string): readonly string[] => deps.apps?.coveredParts?.(app) ?? [];
+  const visible = (): readonly string[] | undefined => services?.flatMap((app) => [app, ...partsOf(app)]);
+  const withParts = (role: PageRole): PageRole[] => [
+    role,
+    ...partsOf(/^steward:(.*)/.exec(role)?.[1] ?? '').map((part) => `steward:${part}` as const),
+  ];
   // A further replica is TARGET~N, and an incarnation TARGET@sha256:….
   const sees = (target: string): boolean =>
-    services?.includes(target.replace(/(?:~\d+)?(?:@sha256:[\da-f]{64})?$/, '')) ?? true;
+    visible()?.includes(target.replace(/(?:~\d+)?(?:@sha256:[\da-f]{64})?$/, '')) ?? true;
   return {
     actor,
     tenant,
     rights,
-    ...(services && { services, sees, narrow: (route, answer) => NARROWED[route]?.(answer as never, sees) ?? answer }),
+    get services() {
+      return visible();
+    },
+    ...(services && { sees, narrow: (route, answer) => NARROWED[route]?.(answer as never, sees) ?? answer }),
     whyNotListed: (routed) => whyNotListed(patternOf(routed)),
     async whyNotPermitted(routed) {
       const request = {
@@ -27,9 +43,10 @@ export function sessionVisitor(
         body: fieldsOf(routed.body),
         nowMs: deps.clock.wallMs(),
         targetOf: (transaction: string) => deps.targetOf(transaction),
+        coversAllParts: (app: string) => deps.apps?.appOf?.(app).parts?.length === partsOf(app).length,
       };
       const route = patternOf(routed);
-      const why = await whyNotPermitted(roles, route, request);
+      const why = await whyNotPermitted(roles.flatMap(withParts), route, request);
       if (why?.code !== 'role-insufficient' || !actor.startsWith('person:') || roles.includes('operate')) {
         return why ?? (services && whyUnseen(sees, route, request));
       }

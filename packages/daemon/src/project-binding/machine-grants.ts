@@ -11,6 +11,19 @@ export const reachesMachine = (grant: string): boolean => grant !== 'root' && !g
 export const machineGrantsOf = ({ compose }: Binding): readonly string[] =>
   compose?.grants.filter(reachesMachine) ?? [];
 
+/** Why a session may not put data into a service, or get a login to it. `null` if it may. */
+export async function whyReachesMachine(
+  { fleet }: Pick<DaemonContext, 'fleet'>,
+  target: string,
+  remedy: string,
+): Promise<Refusal | null> {
+  const read = await fleet.readFor(target);
+  if (!read.ok) return read.refusal;
+  const binding = fleet.last.fleet.bindings.get(target)?.binding;
+  if (binding !== undefined && machineGrantsOf(binding).length === 0) return null;
+  return refusal('role-insufficient', `The page cannot do this, because ${target} may reach the machine.`, { remedy });
+}
+
 /** The page may have stored other versions before the grant was given, so it deploys only the live one again. */
 export async function whyNotFromPage(
   { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,

@@ -18,7 +18,7 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
   const { api, parts } = context;
   const gate = bareServer(api.log);
   gate.addHook('preClose', async () => gate.server.closeAllConnections());
-  const targetOf = ownerIn(parts);
+  const sessionDeps = { clock: parts.clock, targetOf: ownerIn(parts), apps: parts };
   const tenantGates = new Map<string, FastifyInstance>();
 
   function gateOf(tenant: string): FastifyInstance {
@@ -35,7 +35,7 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
     await serving;
     forwarded.set(raw, caller);
     if (raw.url === PRODUCTION_PATH && rights === 'operator') return undefined;
-    if (typeof rights !== 'string') visitors.set(raw, sessionVisitor(caller, rights, { clock: parts.clock, targetOf }));
+    if (typeof rights !== 'string') visitors.set(raw, sessionVisitor(caller, rights, sessionDeps));
     const server = rights === 'tenant' ? gateOf(tenant) : api;
     await server.ready();
     void reply.hijack();

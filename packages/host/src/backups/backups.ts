@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
@@ -12,8 +12,10 @@ import {
   fileNameOf,
   type InBackground,
   inForeground,
+  keepUploadedBackup,
   listBackups,
   otherDatabases,
+  readAsOneFile,
   receiveBackup,
   redisSnapshot,
   removeBackup,
@@ -65,6 +67,7 @@ export function openBackups(
     return isFile ? to : join(to ?? (await prepareBackupDirectory(directories, request)), fileNameOf(about));
   }
 
+  let reads = 0;
   const backups: HostBackups = {
     take: ({ snapshotFrom, snapshots, ...request }, signal) =>
       inBackground('backup', signal, (stop) => {
@@ -84,7 +87,12 @@ export function openBackups(
     },
     async *read(target, file) {
       await assertBackupOf(target, file);
-      yield* createReadStream(file);
+      reads += 1;
+      yield* readAsOneFile({ driver, inBackground }, `read-${reads}`, file);
+    },
+    async upload(request, bytes, signal) {
+      const directory = await prepareBackupDirectory(directories, request);
+      return keepUploadedBackup({ driver, inBackground }, { ...request, directory }, bytes, signal);
     },
     write: async (location, bytes) =>
       receiveBackup(await prepareBackupDirectory(directories, location), location.target, bytes),

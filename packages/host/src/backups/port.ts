@@ -3,6 +3,7 @@ import type {
   BackupFile,
   BackupListing,
   BackupTrialRunner,
+  BackupUploadOrder,
   TakeRequest,
   VerifyRequest,
 } from '@idunn/drivers';
@@ -41,11 +42,19 @@ export interface HostBackups {
   /** Absent on an older agent. */
   readonly tryOut?: BackupTrialRunner['tryOut'] | undefined;
   list(location: BackupLocation): Promise<Outcome<LocatedBackups>>;
-  /** The bytes of a backup. Reading throws if the file is not a backup of this target, or is in parts. */
+  /** The bytes of a backup, as one archive. Reading throws if the file is not a backup of this target. */
   read(target: string, file: string): AsyncGenerator<Uint8Array>;
   /** Stores what another machine's `read` gave, and returns its path. Absent on an older agent. */
   readonly write?:
     | ((location: BackupLocation, bytes: AsyncIterable<Uint8Array>) => Promise<Outcome<string>>)
+    | undefined;
+  /** Verifies and stores a file that is not trusted. Absent on an older agent. */
+  readonly upload?:
+    | ((
+        request: BackupUploadOrder & BackupLocation,
+        bytes: AsyncIterable<Uint8Array>,
+        signal: AbortSignal,
+      ) => Promise<Outcome<BackupFile>>)
     | undefined;
   /** Deletes a backup. Throws if the file is not a backup of this target. */
   remove(target: string, file: string): Promise<void>;

@@ -17,6 +17,7 @@ export interface ProjectContainers {
   readonly status: OfProject<typeof ComposeDriver.projectStatus>;
   readonly usage: OfProject<typeof ComposeDriver.projectUsage>;
   readonly writes: OfProject<typeof ComposeDriver.projectWrites>;
+  readonly database: OfProject<typeof ComposeDriver.containerDatabase>;
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
 }
 
@@ -47,6 +48,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       status: (...asked) => using((driver, context) => driver.projectStatus(context, ...asked)),
       usage: (target) => using((driver, context) => driver.projectUsage(context, target)),
       writes: (target) => using((driver, context) => driver.projectWrites(context, target)),
+      database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),
     },
     workload: (port) => ({

@@ -128,6 +128,12 @@ export function openProjectData(
       },
       check: (target, request, signal) =>
         reading(target, request.state, request.file, signal, () => backups.check(target, request, signal)),
+      async *read(target, file) {
+        const store = projects.has(target) ? (await load()).store : undefined;
+        const packed = await store?.packWaiting(target, new AbortController().signal, file);
+        if (packed?.ok === false) throw new Error(packed.refusal.reason);
+        yield* backups.read(target, file);
+      },
       discard(transaction) {
         packLater(transaction);
         return backups.discard(transaction);

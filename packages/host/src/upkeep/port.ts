@@ -101,6 +101,8 @@ export interface HostUpkeep {
   readonly usage?: (activations: readonly string[]) => Promise<MachineUsage>;
   /** The size of all stores of a state; `null` if one cannot be measured. Absent on an older agent. */
   readonly dataBytes?: (target: string, state: StateContract, signal: AbortSignal) => Promise<number | null>;
+  /** The major version that made the files of a database server, if known. Absent on an older agent. */
+  readonly serverVersion?: (target: string, state: StateContract) => Promise<string | null>;
   /** What the target's containers wrote outside their stores. Absent on Windows, and on an older agent. */
   readonly containerWrites?: (target: string) => Promise<readonly ContainerWrites[]>;
   /** The free memory, and the disks of Idunn's directories. Absent on an older agent. */

@@ -20,6 +20,7 @@ import type { HostOptions } from '../options.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import type { Runtime } from '../runtime/port.ts';
 import type { HostUpkeep, MachineUsage, TargetFiles } from './port.ts';
+import { serverVersionIn } from './server-version.ts';
 
 type UpkeepOptions = Pick<HostOptions, 'directories' | 'key' | 'keyring' | 'clock'>;
 
@@ -96,6 +97,7 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
       }),
     }),
     ...(linux && { containerWrites: (target) => linux.containers.writes(target) }),
+    serverVersion: (_target, state) => serverVersionIn(state).catch(() => null),
     async dataBytes(_target, state, signal) {
       const sizes = await Promise.all(storesFor(servers, state).map((store) => store.bytes(state, signal)));
       return sizes.reduce((sum, bytes) => (sum === null || bytes === null ? null : sum + bytes));

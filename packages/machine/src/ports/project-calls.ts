@@ -3,7 +3,7 @@ import { digestSchema as digest } from '@idunn/authority';
 import type { Host } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { CommitReader, ProjectOrder, ProjectOutline } from '@idunn/release';
-import { projectStatus, projectSurvey } from '@idunn/schemas';
+import { databaseList, projectStatus, projectSurvey } from '@idunn/schemas';
 import { plan as shownPlan } from '@idunn/schemas/plan';
 import { compose, projectFiles, projectState, publishedPort } from '@idunn/schemas/project';
 import { z } from 'zod';
@@ -89,6 +89,7 @@ export const projects: CallRows<AgentProjects> = {
   },
 };
 
+const database = databaseList.shape.databases.element;
 const served = object({ launch, state: state.nullable() });
 
 export const containers: CallRows<NonNullable<Host['containers']>> = {
@@ -103,6 +104,17 @@ export const containers: CallRows<NonNullable<Host['containers']>> = {
     about: ofTarget,
   },
   newerImages: { args: z.tuple([name, digest]), answer: outcome(byName(text)), about: ofTarget, long: 'shared' },
+  database: {
+    args: z.tuple([name, object({ service: text, kind: database.shape.kind })]),
+    answer: outcome(
+      database
+        .pick({ version: true, bytes: true, port: true, user: true, database: true })
+        .extend({ password: text.nullable() })
+        .nullable(),
+    ),
+    about: ofTarget,
+    long: 'own',
+  },
   writes: {
     args: z.tuple([name]),
     answer: z.array(object({ service: text, places: list(text), savedIn: text.nullable() })),

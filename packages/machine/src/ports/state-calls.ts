@@ -220,7 +220,11 @@ const taking = {
 };
 const ofFile = { args: z.tuple([name, text]), about: (target: string, file: string) => ({ target, backups: [file] }) };
 
-export interface CarriedBackups extends Omit<HostBackups, 'read' | 'write'> {
+type Streamed = 'read' | 'write' | 'upload';
+
+export interface CarriedBackups extends Omit<HostBackups, Streamed> {
+  /** Returns the id of an upload. */
+  readonly upload?: (request: Parameters<NonNullable<HostBackups['upload']>>[0]) => Promise<string>;
   /** Returns the id of an upload. */
   readonly write?: (location: Parameters<HostBackups['list']>[0]) => Promise<string>;
   /** Returns the id of a stream. */
@@ -272,12 +276,21 @@ export const backups: CallRows<CarriedBackups> = {
     about: (request) => ({ target: request.target, backups: [request.backupRoot] }),
     optional: true,
   },
+  upload: {
+    args: z.tuple([
+      object({ ...location, id: name, state, bytes: count, fleet: text, actor: text, nowMs: z.number() }),
+    ]),
+    answer: text,
+    about: (request) => ({ target: request.target, state: request.state, backups: [request.backupRoot] }),
+    optional: true,
+  },
   remove: { ...ofFile, answer: nothing },
   discard: { args: z.tuple([name]), answer: nothing, about: () => ({}) },
 };
 
-/** The agent's end of `read` and `write`. */
-export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<CarriedBackups, 'read' | 'write'> => ({
+/** The agent's end of the calls that stream. */
+export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<CarriedBackups, Streamed> => ({
+  upload: async (request) => serveUpload(streams, async (bytes, signal) => port.upload?.(request, bytes, signal)),
   write: async (place) => serveUpload(streams, async (bytes) => port.write?.(place, bytes)),
   read: async (target, file) => streams.opener()(fromReadable(Readable.from(port.read(target, file)))),
 });
@@ -294,6 +307,14 @@ export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): Ho
     if (open === undefined) return undefined;
     return async (place, bytes) =>
       outcome(text).parse(await sendUpload(streams, { id: await open(place), target: place.target }, bytes));
+  },
+  get upload(): HostBackups['upload'] {
+    const open = calls.upload;
+    if (open === undefined) return undefined;
+    return async (request, bytes, signal) => {
+      const stream = { id: await open(request), target: request.target };
+      return outcome(backupFile).parse(await sendUpload(streams, stream, bytes, signal));
+    };
   },
   async *read(target, file) {
     if (calls.read === undefined) throw new Error('its agent is too old to send a backup');

@@ -108,6 +108,12 @@ export const upkeep: CallRows<UpkeepPort> = {
     about: () => ({}),
     optional: true,
   },
+  serverVersion: {
+    args: z.tuple([name, state]),
+    answer: text.nullable(),
+    about: (target, of) => ({ target, state: of }),
+    optional: true,
+  },
   dataBytes: {
     args: z.tuple([name, state]),
     answer: count.nullable(),

@@ -68,6 +68,13 @@ const deployments = {
     'startEmptyRequest',
     'operationReceipt',
   ),
+  listDatabases: get('/v1/targets/:target/databases', 'Version, size and address of its servers', 'databaseList'),
+  showDatabasePassword: post(
+    '/v1/targets/:target/databases/password',
+    'Read the password of one',
+    'databasePasswordRequest',
+    'databasePassword',
+  ),
   checkPostgres: get('/v1/targets/:target/postgres', 'Check the database server of the binding', 'postgresCheck'),
   listDomains: get('/v1/targets/:target/domains', 'The domains, with DNS records and certificates', 'domainList'),
   changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
@@ -209,6 +216,19 @@ const backups = {
   tryBackup: post('/v1/backups/try', 'Load a backup, and start the app on it', 'chosenBackupRequest', 'backupTrial'),
   openBackup: post('/v1/backups/open', 'Keep a loaded copy while connected', 'chosenBackupRequest', 'openedBackup', {
     as: 'application/x-ndjson',
+  }),
+  prepareDownload: post(
+    '/v1/targets/:target/backups/download',
+    'Get the ticket for a download',
+    'backupDownloadRequest',
+    'backupDownload',
+  ),
+  downloadBackup: get('/v1/targets/:target/backups/download', 'The backup of a ticket', 'backupBytes', {
+    query: 'backupTicketQuery',
+    as: 'application/octet-stream',
+  }),
+  uploadBackup: post('/v1/targets/:target/backups/upload', 'Send up to 1 MiB of a backup', 'bytes', 'backupUpload', {
+    query: 'backupPieceQuery',
   }),
   getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', 'offsite'),
   initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', 'offsiteInitRequest', 'offsite'),

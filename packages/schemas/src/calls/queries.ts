@@ -21,6 +21,15 @@ const flag = z
 
 const subject = z.exactOptional(z.string());
 
+export const backupTicketQuery = z.object({ ticket: z.string('the ticket of a download') });
+
+export const backupPieceQuery = z.object({
+  /** The sender chooses it, and gives it with each piece. */
+  upload: z.string('an id').max(128, 'an id of at most 128 characters'),
+  size: whole(1, Number.MAX_SAFE_INTEGER),
+  offset: whole(0, Number.MAX_SAFE_INTEGER),
+});
+
 export const historyQuery = z.object({
   subject,
   /** `true`: only the entries that a timeline needs, with the subjects of their commits. */

@@ -7,6 +7,12 @@ const store = new LiveStore();
 
 export const followFleet = (signal: AbortSignal): void => followInto(store, signal);
 
+/** The app whose roles cover this part, if any. */
+export function coveringApp(target: string): string | undefined {
+  const status = store.target(target);
+  return status?.isShared ? undefined : status?.partOf;
+}
+
 /** A component re-renders only when the value that it selects changes. */
 export const useLive = <T>(select: (live: LiveStore) => T): T =>
   useSyncExternalStore(store.subscribe, () => select(store));

@@ -36,7 +36,7 @@ path = "worker.mjs"
 settle_ms = 100`;
 
 /** The service `diary` answers with its variables and its data. With settings it also has a worker and a job. */
-export async function addDiary(fleet: Fleet, hasSettings: boolean) {
+export async function addDiary(fleet: Fleet, hasSettings: boolean, { hasMysql = false } = {}) {
   const port = Number(new URL(fleet.url).port) + 18;
   const root = join(fleet.work, 'diary');
   const only = (text: string): string => (hasSettings ? text : '');
@@ -65,7 +65,7 @@ argv = ["node", "diary/build.mjs"]
 [state]
 schema = "diary/1"
 accepts = ["diary/1"]
-store = [{ id = "words", kind = "files", path = "words" }]
+store = [{ id = "words", kind = "files", path = "words" }${hasMysql ? ', { id = "db", kind = "mysql" }' : ''}]
 ${only(TASKS)}`,
     interpreter: { name: 'node', path: NODE },
     port,

@@ -19,6 +19,8 @@ export interface JobsContext {
 export interface GuardedRequest {
   readonly path: string;
   readonly body?: object;
+  /** The content type, if the route takes no JSON. */
+  readonly type?: string;
   /** `viewers` may read it. `nobody` may send it from the page, not even an operator. */
   readonly allowed?: 'viewers' | 'nobody';
 }
@@ -35,6 +37,7 @@ export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 
 /** Each module exports `jobs`. */
 export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
+  app: () => import('./app.ts'),
   domains: () => import('./domains.ts'),
   timeline: () => import('./timeline.ts'),
   terminal: () => import('./terminal.ts'),

@@ -20,7 +20,8 @@ async function logIn(fleet: Fleet, scope: Scope, role: string): Promise<Caller> 
 }
 
 /** The code of the refusal, or else the status. */
-async function send({ origin, headers }: Caller, { path, body }: GuardedRequest): Promise<string> {
+async function send(caller: Caller, { path, body, type }: GuardedRequest): Promise<string> {
+  const [{ origin }, headers] = [caller, { ...caller.headers, ...(type && { 'content-type': type }) }];
   const response = await fetch(origin + path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
   if (!response.ok) return ((await response.json()) as Problem).refusal.code;
   await response.body?.cancel();

@@ -22,7 +22,8 @@ export async function openDevice({ browser, scope }: JobsContext, link: string):
 export const askAs = ({ page }: Tab, path: string, body?: object): Promise<{ status: number; text: string }> =>
   page.evaluate(`(async (path, body) => {
     const key = localStorage.getItem('idunn.session-key');
-    const headers = { 'content-type': 'application/json', 'idunn-session-key': key };
+    const type = path.endsWith('/upload') ? 'application/octet-stream' : 'application/json';
+    const headers = { 'content-type': type, 'idunn-session-key': key };
     const response = await fetch(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) });
     let text = '';
     if (response.ok && /events|follow/.test(path)) await response.body.cancel();

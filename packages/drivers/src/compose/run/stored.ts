@@ -43,9 +43,12 @@ export function updateStored<T>(
   });
 }
 
+/** A restore may bring these files from anywhere, so no path in them may lead out of the data (I11). */
+export const pathInData = z.string().refine((path) => !path.split('/').includes('..'));
+
 const ledgerSchema = z.object({
   /** The directories that a container has had, relative to the data directory. None is created twice (C4). */
-  volumes: z.array(z.string()).default([]),
+  volumes: z.array(pathInData).default([]),
   /** The services that were seen to complete although nothing waits for that. `program` is what they ran. */
   oneOffs: z.array(z.object({ service: z.string(), program: z.string() })).default([]),
   /** The services that fail in the live project, so that no later start is blamed for them. `null` before the first. */

@@ -9,11 +9,11 @@ import { makeDirectory, unlinkIfThere } from '../../system/files.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { actionFor, type Change, changesOf, type OnDisk } from './merge.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
-import { readStored, writeStored } from './stored.ts';
+import { pathInData, readStored, writeStored } from './stored.ts';
 import { DIRECTORY, fileDigest, linkEntry, type TrackedEntry, trackedAt } from './tracked.ts';
 
 const FILES_AT_ONCE = 16;
-const manifestSchema = z.object({ paths: z.array(z.tuple([z.string(), z.array(z.string().nullable())])).default([]) });
+const manifestSchema = z.object({ paths: z.array(z.tuple([pathInData, z.array(z.string().nullable())])).default([]) });
 
 export interface FileSync {
   readonly placement: Pick<ProjectPlacement, 'data' | 'isCopy'>;

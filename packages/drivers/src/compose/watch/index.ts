@@ -1,3 +1,4 @@
+export { containerDatabase } from './database.ts';
 export { clearProjectExec, startProjectExec } from './exec.ts';
 export { projectStatus, projectUsage, projectWrites } from './status.ts';
 export { containersTail } from './tail.ts';

@@ -11,6 +11,7 @@ import { countUnpacked } from './counts.ts';
 import { findChanges, packChanges } from './parts/changes.ts';
 import { packPart, planPart } from './parts/new-part.ts';
 import { NOWHERE, readArchive } from './read-archive.ts';
+import { repack } from './repack.ts';
 import type { ArchiverAnswer, ArchiverOrders, ArchiverResult } from './run-archiver.ts';
 import { unpack, writeNewRows } from './unpack.ts';
 import { writeArchive } from './write-archive.ts';
@@ -32,6 +33,8 @@ async function follow(orders: ArchiverOrders): Promise<Outcome<ArchiverResult<Ar
         orders.state,
         orders.fromService,
       );
+    case 'repack':
+      return repack(orders);
     case 'rows':
       writeNewRows(orders.copy, orders.state, orders.row);
       return ok('written');

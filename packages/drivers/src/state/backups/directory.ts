@@ -7,6 +7,7 @@ import { type BackupManifest, MANIFEST } from './manifest.ts';
 import { inParts, PART_LIST, PARTS_ENDING } from './parts/layout.ts';
 
 const ENDING = '.tar.gz';
+const UPLOADED_ENDING = `_uploaded${ENDING}`;
 
 export interface BackupFile {
   /** A directory if the backup is in parts. Its `bytes` then include those that it shares with others. */
@@ -25,6 +26,12 @@ export interface BackupListing {
 /** Names of one target sort by time. They have no colon, which tar and scp would read as a host. */
 export const fileNameOf = ({ target, takenAt, kind }: Pick<BackupManifest, 'target' | 'takenAt' | 'kind'>): string =>
   `${target}_${takenAt.replaceAll(':', '-')}_${kind}${ENDING}`;
+
+/** This is never a backup's own name, so an upload replaces no such backup, and is neither pruned nor sent off-site. */
+export const uploadedNameOf = ({ target, takenAt }: Pick<BackupManifest, 'target' | 'takenAt'>): string =>
+  `${target}_${new Date(takenAt).toISOString().replaceAll(':', '-')}${UPLOADED_ENDING}`;
+
+export const isUploadedBackup = (file: string): boolean => file.endsWith(UPLOADED_ENDING);
 
 /** Whether a backup still has the name that Idunn gave it. */
 export const hasOwnName = ({ file, manifest }: Omit<BackupFile, 'bytes'>): boolean =>

@@ -8,6 +8,7 @@ export {
   backupAt,
   fileNameOf,
   hasOwnName,
+  isUploadedBackup,
   listBackups,
   placeSnapshot,
   removeBackup,
@@ -20,5 +21,6 @@ export { runArchiver } from './run-archiver.ts';
 export { snapshotNote } from './snapshot-note.ts';
 export type { SnapshotImport } from './staging.ts';
 export type { TakeRequest } from './take.ts';
+export { type BackupUploadOrder, keepUploadedBackup, readAsOneFile } from './transfer.ts';
 export type { VerifyRequest } from './verify.ts';
 export { isObstacle } from './warnings.ts';

@@ -8,6 +8,7 @@ import type { ProjectTrimOrders } from '../scrub/trim-project.ts';
 import type { BackupCounts } from './counts.ts';
 import type { BackupFacts, BackupManifest } from './manifest.ts';
 import type { PartsOrders } from './parts/changes.ts';
+import type { RepackOrders } from './repack.ts';
 import type { NewRow } from './unpack.ts';
 
 const ARCHIVER = new URL(import.meta.url.endsWith('.ts') ? './archiver.ts' : './archiver.js', import.meta.url);
@@ -25,6 +26,7 @@ export type ArchiverOrders =
       readonly state: StateContract;
       readonly fromService?: string | undefined;
     }
+  | ({ readonly kind: 'repack' } & RepackOrders)
   | { readonly kind: 'rows'; readonly copy: string; readonly state: StateContract; readonly row: NewRow }
   | { readonly kind: 'count'; readonly copy: string; readonly state: StateContract }
   | Readonly<{ kind: 'neutralise'; copy: string; state: StateContract; statements: NamedStatements }>
@@ -47,6 +49,7 @@ export type ArchiverResult<Orders extends ArchiverOrders> = {
   'pack-exact': BackupManifest;
   'pack-exact-parts': BackupManifest;
   unpack: BackupManifest;
+  repack: BackupManifest;
   rows: 'written';
   count: BackupCounts;
   neutralise: 'written';
@@ -65,6 +68,7 @@ const FAILURES = {
   'pack-exact': ['backup-failed', 'The backup could not be packed'],
   'pack-exact-parts': ['backup-failed', 'The backup could not be packed'],
   unpack: ['backup-unreadable', 'The backup could not be unpacked'],
+  repack: ['backup-failed', 'The backup could not be packed'],
   rows: ['restore-failed', 'The lease rows could not be written into the backup’s databases'],
   count: ['backup-unreadable', 'The backup could not be counted'],
   neutralise: ['scrub-failed', 'The scrub failed'],

@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { fileChunks } from '@idunn/kernel/helper';
 import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
-import { type AddEntry, tarOf } from '@idunn/release/tar';
+import { type AddEntry, type TarHeader, tarOf } from '@idunn/release/tar';
 import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
 import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
@@ -48,23 +48,30 @@ export async function writeSources(sources: () => Iterable<ArchiveSource>, to: s
     }
   }
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
+  await writeEntries(to, manifest, (add) => feed(add, sources()));
+}
+
+/** Writes the manifest and the entries of `fill` into an empty file, and makes that durable. */
+export async function writeEntries(to: string, manifest: Facts, fill: (add: AddEntry) => Promise<void>): Promise<void> {
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
-  const tar = tarOf((add) => feed(add, sources(), manifest));
+  const tar = tarOf(async (add) => {
+    const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
+    await add(about, `${JSON.stringify(manifest, null, 2)}\n`);
+    await fill(add);
+  });
   await pipeline(inPieces(tar), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) => archive.writeFile(chunks));
   await archive.sync();
 }
 
-async function feed(add: AddEntry, sources: Iterable<ArchiveSource>, manifest: Facts): Promise<void> {
-  const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
-  await add(about, `${JSON.stringify(manifest, null, 2)}\n`);
-  for (const { entry, details, file, pax } of sources) {
-    const { path, linkname, ...rest } = entry;
-    const header = {
-      ...rest,
-      name: `${STATE}/${path}`,
-      ...headerOf(details, pax),
-      ...(linkname === null ? {} : { linkname }),
-    };
+export function tarHeaderOf({ entry, details, pax }: Omit<ArchiveSource, 'file'>): TarHeader {
+  const { path, linkname, ...rest } = entry;
+  return { ...rest, name: `${STATE}/${path}`, ...headerOf(details, pax), ...(linkname === null ? {} : { linkname }) };
+}
+
+async function feed(add: AddEntry, sources: Iterable<ArchiveSource>): Promise<void> {
+  for (const source of sources) {
+    const { entry, file } = source;
+    const header = tarHeaderOf(source);
     if (file === null) await add(header);
     else
       await add(

@@ -12,12 +12,16 @@ import { Ago, dateTimeText, Refusal } from '../../components/index.ts';
 import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { scheduleText } from '../jobs/schedule.ts';
+import { PRODUCTS } from '../servers/add-server.ts';
 import { serviceLink, type TabProps } from '../service/bits.tsx';
 import { Unprotected } from '../service/containers.tsx';
 import { useRecentCode } from '../timeline/deployments.ts';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
+import { useBackupOwner } from './owner.ts';
 import { idOf } from './restore.ts';
 import { backupTask, RestoreDialog } from './restore-dialog.tsx';
+import { download } from './transfer.ts';
+import { UploadButton } from './upload-button.tsx';
 
 const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   manual: 'On request',
@@ -50,13 +54,36 @@ async function testRestore(target: string, file: string | undefined, report: Rep
   };
 }
 
-export default function Backups(props: TabProps) {
-  const { target } = props.status;
+export default function Backups({ status, version }: TabProps) {
+  const { target, server } = status;
+  const [owner, app] = [useBackupOwner(status), server?.backedUpWith];
+  if (owner === null) return <Empty title={`${target} is backed up with ${app}`}>Ask an admin for access to it.</Empty>;
+  return (
+    <>
+      {app && owner.target === app && (
+        <p className="notice info">
+          <span>
+            These are the backups of <Link href={serviceLink(app, { tab: 'backups' })}>{app}</Link>. They hold its
+            database together with its files, and a restore brings back both.
+          </span>
+        </p>
+      )}
+      <BackupList status={owner} version={version} />
+    </>
+  );
+}
+
+function BackupList(props: TabProps) {
+  const { target, server, admitted } = props.status;
+  const session = useSession();
+  // A running server is copied only in a backup of its app.
+  const taker = (admitted && server?.backedUpWith) ?? target;
+  const isSqlServer = PRODUCTS[server?.kind ?? '']?.shell !== undefined;
   const key = backupTask(target);
   const task = useTask(key);
   const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
-  const mayChange = mayOperate(useSession(), target);
+  const mayChange = mayOperate(session, target);
   const { codeOf } = useRecentCode(target, props.version);
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const { schedule, unreadable, unprotected, dataIn } = listed.value;
@@ -64,6 +91,13 @@ export default function Backups(props: TabProps) {
     return (
       <Empty title={`The data of ${target} is in ${dataIn}`}>
         <Link href={serviceLink(dataIn, { tab: 'backups' })}>See its backups</Link>
+      </Empty>
+    );
+  }
+  if (isSqlServer && admitted && own.length === 0) {
+    return (
+      <Empty title={`Idunn does not back up ${target}`}>
+        It backs up a database together with its app, and no app keeps its database here.
       </Empty>
     );
   }
@@ -87,8 +121,14 @@ export default function Backups(props: TabProps) {
     <>
       <Section
         title="Backups"
-        hint={hint}
-        action={button('Back up now', 'primary', () => startTask(key, (report) => backUp(target, report)))}
+        hint={taker === target ? hint : `One is taken with each manual or scheduled backup of ${taker}.`}
+        action={
+          <>
+            {mayOperate(session) && !isSqlServer && <UploadButton target={target} disabled={task?.tone === 'info'} />}
+            {mayOperate(session, taker) &&
+              button('Back up now', 'primary', () => startTask(key, (report) => backUp(taker, report)))}
+          </>
+        }
       >
         <TaskNotice task={task} />
         <Unprotected paths={props.status.project?.unprotected} />
@@ -124,7 +164,8 @@ export default function Backups(props: TabProps) {
             <tr key={one.file}>
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
-                {KINDS[one.kind]} {one.kind === 'manual' && <span className="muted">{one.reason}</span>}
+                {one.isUploaded ? 'Uploaded' : KINDS[one.kind]}{' '}
+                {one.kind === 'manual' && !one.isUploaded && <span className="muted">{one.reason}</span>}
                 <small className="second-line muted">{codeOf(commitOfVersion(one.revision)) + versionNote(one)}</small>
               </td>
               <td>{bytes(one.bytes)}</td>
@@ -135,6 +176,7 @@ export default function Backups(props: TabProps) {
               {mayChange && (
                 <td>
                   {button('Test on a copy', 'small', () => test(one))}{' '}
+                  {button('Download', 'small', () => startTask(key, (report) => download(one, report)))}{' '}
                   {button('Restore', 'small danger', () => setChosen(one))}
                 </td>
               )}

@@ -5,6 +5,7 @@ import { Section } from '../../components/form.tsx';
 import { Ago, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
 import { Facts, serviceLink, type TabProps, Tag } from '../service/bits.tsx';
+import { useBackupOwner } from './owner.ts';
 
 export const TRIALS = {
   verified: ['good', 'the app ran on it'],
@@ -39,8 +40,11 @@ export function useBackups({ status, version }: TabProps, refreshKey?: string) {
   return { listed, own, newest: own.find(({ kind }) => kind !== 'replaced') };
 }
 
-export const LastBackup = (props: TabProps) =>
-  (props.status.lease ?? props.status.down ?? props.status.possibleLoss) !== undefined && <BackupFacts {...props} />;
+export function LastBackup({ status, version }: TabProps) {
+  const owner = useBackupOwner(status);
+  if (owner === null || (owner.lease ?? owner.down ?? owner.possibleLoss) === undefined) return null;
+  return <BackupFacts status={owner} version={version} />;
+}
 
 const Loss = ({ kind, since, reason }: PossibleLoss) =>
   since === null ? (
@@ -54,7 +58,7 @@ const Loss = ({ kind, since, reason }: PossibleLoss) =>
   );
 
 function BackupFacts(props: TabProps) {
-  const { target, lease, backupTrial, possibleLoss } = props.status;
+  const { target, lease, backupTrial, possibleLoss, server } = props.status;
   const { listed, own, newest } = useBackups(props);
   const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} /> };
   // An app's data may all be in its parts, and a silent machine lists no backups.
@@ -79,7 +83,7 @@ function BackupFacts(props: TabProps) {
         <Trial trial={trial} /> {trial && trial.triedAt !== newest?.trial?.triedAt && '(of an older backup)'}
       </>
     ),
-    Next: nextAt ? <Ago at={nextAt} /> : 'not scheduled',
+    Next: nextAt ? <Ago at={nextAt} /> : server?.backedUpWith ? `with ${server.backedUpWith}` : 'not scheduled',
   };
   return (
     <Section title="Last backup" action={<Link href={serviceLink(target, { tab: 'backups' })}>All backups</Link>}>

@@ -14,8 +14,9 @@ export const backupTask = (target: string): string => `backups ${target}`;
 export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClose: () => void }) {
   const { target, admitted } = first.status;
   const { revision, takenAt, file, parts = [], flaws, project } = first.backup;
-  const isOperator = mayOperate(useSession());
-  const offered = parts.filter((part) => isOperator && part.file !== null).map((part) => part.target);
+  const session = useSession();
+  const hasAllParts = (first.status.parts ?? []).every((part) => mayOperate(session, part.target));
+  const offered = parts.filter((part) => hasAllParts && part.file !== null).map((part) => part.target);
   const [withParts, setWithParts] = useState(false);
   const left = parts.map((part) => part.target).filter((part) => !withParts || !offered.includes(part));
   const lacking = [...left, ...(project?.unprotected ?? [])];

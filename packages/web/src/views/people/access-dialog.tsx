@@ -2,11 +2,11 @@ import type { People, Person, PersonLink } from '@idunn/client';
 import { useState } from 'react';
 import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
-import { useTargetNames } from '../../live/index.ts';
+import { coveringApp, useTargetNames } from '../../live/index.ts';
 
 const ROLES: Readonly<Record<Person['role'], string>> = {
   viewer: 'Sees status, charts and the timeline. Reads no logs, and changes nothing.',
-  developer: 'Also deploys, reads logs, changes variables and restores backups.',
+  developer: 'Also deploys, reads logs, changes variables and downloads and restores backups.',
   admin: 'Does everything for all services, and invites people. An admin can run any code on the server.',
 };
 
@@ -18,7 +18,8 @@ interface AccessProps {
 }
 
 export function AccessDialog({ person, ...handlers }: AccessProps) {
-  const names = useTargetNames().filter((one) => one !== 'observer');
+  const all = useTargetNames().filter((one) => one !== 'observer');
+  const names = all.filter((one) => coveringApp(one) === undefined || person?.services?.includes(one));
   const [name, setName] = useState(person?.name ?? '');
   const [role, setRole] = useState(person?.role ?? 'developer');
   const [chosen, setChosen] = useState(names.filter((one) => person?.services?.includes(one)));
@@ -55,6 +56,9 @@ export function AccessDialog({ person, ...handlers }: AccessProps) {
       {services && (
         <div className="field" role="group" aria-label="Services">
           <span className="label">Services (at least one)</span>
+          <small className="muted">
+            An app includes its databases and other parts, also later ones, unless another app uses them too.
+          </small>
           {names.map((one) => (
             <label key={one}>
               <input type="checkbox" checked={chosen.includes(one)} onChange={() => toggle(one)} /> {one}

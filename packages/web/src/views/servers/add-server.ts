@@ -4,11 +4,20 @@ import { after } from '../../clock.ts';
 
 const LOOK_EVERY_MS = 500;
 
-/** `variable` is the one that an app gets by default. A packaged server has the machine's version. */
-export const PRODUCTS: Readonly<Record<string, { title: string; variable: string; isPackaged?: true }>> = {
-  postgres: { title: 'PostgreSQL', variable: 'DATABASE_URL' },
-  mysql: { title: 'MySQL', variable: 'DATABASE_URL' },
-  mariadb: { title: 'MariaDB', variable: 'DATABASE_URL', isPackaged: true },
+interface Product {
+  readonly title: string;
+  /** The variable that an app gets by default. */
+  readonly variable: string;
+  /** It has the machine's version. */
+  readonly isPackaged?: true;
+  /** For a SQL server, the word in `idunn WORD shell`. */
+  readonly shell?: string;
+}
+
+export const PRODUCTS: Readonly<Record<string, Product>> = {
+  postgres: { title: 'PostgreSQL', shell: 'postgres', variable: 'DATABASE_URL' },
+  mysql: { title: 'MySQL', shell: 'mysql', variable: 'DATABASE_URL' },
+  mariadb: { title: 'MariaDB', shell: 'mysql', variable: 'DATABASE_URL', isPackaged: true },
   redis: { title: 'Redis', variable: 'REDIS_URL' },
   valkey: { title: 'Valkey', variable: 'REDIS_URL' },
 };

@@ -7,10 +7,11 @@ import { after } from '../../clock.ts';
 import { Section } from '../../components/form.tsx';
 import { Health, Refusal } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
-import { mayOperate, useSession } from '../../session.ts';
+import { mayOperate, seesAll, useSession } from '../../session.ts';
 import { FileText } from '../new-service/draft.tsx';
 import type { TabProps } from '../service/bits.tsx';
 import { PRODUCTS } from './add-server.ts';
+import { ServerSummary } from './database.tsx';
 import { AddDatabase, StartEmpty } from './dialogs.tsx';
 
 const LOOK_EVERY_MS = 1_000;
@@ -33,7 +34,7 @@ export function Servers({ status, version }: TabProps) {
       </Section>
     );
   // A Compose project has its databases in its compose file.
-  if ((site || status.project) && parts.length === 0) return null;
+  if ((site || status.project || status.server) && parts.length === 0) return null;
   // A newer commit is needed only if it brings a changed recipe.
   const ref = added?.recipe ? undefined : admitted?.revision;
   const deploy = (): void => (has('empty') ? setDialog('empty') : openAction({ kind: 'up', target: app, ref }));
@@ -75,6 +76,7 @@ type PartProps = Partial<ServerList['servers'][number]> & Readonly<{ target: str
 
 function Part({ target, server = '', state, variables = [], refusal }: PartProps) {
   const status = useTarget(target);
+  const isLimited = !seesAll(useSession());
   const names = variables.join(', ') || 'its address';
   const use = {
     adding: 'Installing and starting…',
@@ -86,10 +88,16 @@ function Part({ target, server = '', state, variables = [], refusal }: PartProps
   return (
     <div>
       <div className="row">
-        <Link href={`/services/${target}`}>{target}</Link>
-        {PRODUCTS[server]?.title}
+        {status ? <Link href={`/services/${target}`}>{target}</Link> : target}
+        {server && (
+          <span>
+            {PRODUCTS[server]?.title} {status && <ServerSummary status={status} />}
+          </span>
+        )}
         {status && <Health health={status.symptom?.health ?? status.health} hasNoCheck={status.hasNoCheck} />}
       </div>
+      {!status && isLimited && <p className="muted">Your invitation does not cover it. An admin can add it.</p>}
+      {status?.isShared && <p className="muted">Another app uses it too.</p>}
       {state && <p className="muted">{use[state]}</p>}
       {state === 'unlinked' && refusal && <Refusal refusal={refusal} />}
     </div>

@@ -6,6 +6,7 @@ import { ActionButton } from '../../actions/action-button.tsx';
 import { Address } from '../../components/address.tsx';
 import { Ago, Digest, ServiceHealth } from '../../components/index.ts';
 import { Menu } from '../../components/menu.tsx';
+import { useTarget } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { useTimeline } from '../timeline/deployments.ts';
 import { serviceLink, type TabProps } from './bits.tsx';
@@ -15,6 +16,7 @@ const LINES_SEARCHED = 15;
 /** What is live, since when and where, and the buttons that change it. */
 export function Heading({ status, version }: TabProps) {
   const { target, admitted, static: site, commitSubject, machine, partOf, previewOf, isImage } = status;
+  const app = useTarget(partOf ?? '');
   const [revision, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
   // The status has only the time of the last change, which may be one of settings.
   const { entries, refusal } = useTimeline(target, version, LINES_SEARCHED);
@@ -23,6 +25,11 @@ export function Heading({ status, version }: TabProps) {
   return (
     <div className="card-head">
       <div className="stack service-name">
+        {app && (
+          <p>
+            <Link href={serviceLink(app.target)}>← Part of {app.target}</Link>
+          </p>
+        )}
         <div className="row">
           <h1>{target}</h1>
           <ServiceHealth status={status} />
@@ -31,7 +38,6 @@ export function Heading({ status, version }: TabProps) {
           </span>
           {machine && <Link href="/machines">on {machine.name}</Link>}
           {previewOf && <Link href={serviceLink(previewOf, { tab: 'previews' })}>preview of {previewOf}</Link>}
-          {partOf && <Link href={serviceLink(partOf)}>part of {partOf}</Link>}
         </div>
         {revision && since && (
           <p>

@@ -6,6 +6,7 @@ import { Charts } from '../charts/charts.tsx';
 import { isNotUp } from '../fleet/order.ts';
 import { Jobs } from '../jobs/jobs.tsx';
 import { DeleteService } from '../new-service/delete-service.tsx';
+import { Databases } from '../servers/database.tsx';
 import { Servers } from '../servers/servers.tsx';
 import { Current, Recent, useRecent } from '../timeline/recent.tsx';
 import { Batches } from './batches.tsx';
@@ -45,10 +46,12 @@ export default function Overview(props: TabProps) {
       )}
       {current && <Current target={target} entry={current} />}
       <Containers {...props} />
+      {status.server && <Databases {...props} />}
       {(admitted || site || down) && <Charts {...props} />}
       <div className="overview">
         <div className="stack">
           <Recent target={target} {...recent} />
+          {status.project && <Databases {...props} />}
           <Jobs {...props} />
         </div>
         <div className="stack">

@@ -1,0 +1,56 @@
+// What the engine and the disk tell about a container that runs a database. Nothing is run in the container.
+import { type Outcome, ok } from '@idunn/kernel';
+import { z } from 'zod';
+import { diskUsage } from '../../state/store/disk-usage.ts';
+import { type DatabaseImageKind, type DatabaseSettings, databaseSettings } from './database-settings.ts';
+import { type Engine, liveContainers, readJson, serviceOf } from './engine.ts';
+
+const DATA_PATH = /^\/(?:var\/lib\/(?:postgresql|mysql)|home\/postgres\/pgdata|data|bitnami)(?:\/|$)/;
+
+const words = z.array(z.string()).nullish();
+const configured = z.object({ Config: z.object({ Env: words, Cmd: words }) });
+const mount = z.object({ Name: z.string().optional(), Source: z.string(), Destination: z.string() });
+const mounted = configured.extend({ Mounts: z.array(mount).nullish() });
+const volume = z.object({ Options: z.object({ device: z.string().optional() }).nullish() });
+
+/** `null` if the service has no container. */
+export async function containerDatabase(
+  context: Engine,
+  target: string,
+  { service, kind }: Readonly<{ service: string; kind: DatabaseImageKind }>,
+  signal: AbortSignal,
+): Promise<Outcome<(DatabaseSettings & { readonly bytes: number | null }) | null>> {
+  const all = await liveContainers(context, target);
+  if (!all.ok) return all;
+  const found = all.value.find((one) => serviceOf(one) === service);
+  if (found === undefined) return ok(null);
+  const container = await readJson(context, { method: 'GET', path: `/containers/${found.Id}/json` }, mounted);
+  if (!container.ok) return container;
+  const image = await readJson(context, { method: 'GET', path: `/images/${found.Image}/json` }, configured);
+  if (!image.ok) return image;
+  if (container.value === null) return ok(null);
+  const { Config, Mounts } = container.value;
+  const holdsData = (path: string): boolean =>
+    DATA_PATH.test(path) || (Config.Env ?? []).some((line) => `${line}/`.startsWith(`PGDATA=${path}/`));
+  const mounts = (Mounts ?? []).filter(({ Destination }) => holdsData(Destination));
+  return ok({
+    ...databaseSettings(kind, Config, image.value?.Config ?? {}),
+    bytes: await bytesIn(context, mounts, signal),
+  });
+}
+
+async function bytesIn(
+  context: Engine,
+  mounts: readonly z.infer<typeof mount>[],
+  signal: AbortSignal,
+): Promise<number | null> {
+  let total: number | null = null;
+  for (const { Name, Source } of mounts) {
+    const named = Name ? await readJson(context, { method: 'GET', path: `/volumes/${Name}` }, volume) : ok(null);
+    // The engine's own directory of a bound volume is empty while no container runs.
+    const bytes = named.ok ? await diskUsage(named.value?.Options?.device ?? Source, signal) : null;
+    if (bytes === null) return null;
+    total = (total ?? 0) + bytes;
+  }
+  return total;
+}

@@ -1,0 +1,10 @@
+import { readPlainFile } from '@idunn/kernel';
+import { pinDirectory } from '@idunn/kernel/state-files';
+import type { StateContract } from '@idunn/release';
+
+/** Reads what a server's start script has noted. The server's user owns the path, so no link is followed. */
+export async function serverVersionIn({ root }: StateContract): Promise<string | null> {
+  using data = pinDirectory(root, 'server/data');
+  const note = data && (await readPlainFile(`${data.path}/idunn-version`, { limitBytes: 256 }));
+  return /^\w+ ([\d.]+)\n$/.exec(note?.toString() ?? '')?.[1] ?? null;
+}

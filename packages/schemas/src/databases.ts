@@ -1,0 +1,25 @@
+import { z } from 'zod';
+
+/** A database server that Idunn runs, or a container with one. A fact that could not be observed is `null`. */
+const database = z.object({
+  /** The server's name, or that of its service in the compose file. */
+  name: z.string(),
+  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey', 'mongo']),
+  version: z.string().nullable(),
+  /** What its files take on the disk. */
+  bytes: z.int().nullable(),
+  /** Its address on its machine, or for the other containers of its project. */
+  host: z.string(),
+  port: z.int().nullable(),
+  user: z.string().nullable(),
+  database: z.string().nullable(),
+  /** Whether Idunn knows the password of `user`. */
+  hasPassword: z.boolean(),
+});
+
+export const databaseList = z.object({ schema: z.literal('idunn.databases/v1'), databases: z.array(database) });
+export const databasePasswordRequest = z.strictObject({ name: z.string().max(200) });
+export const databasePassword = z.object({ schema: z.literal('idunn.database-password/v1'), password: z.string() });
+
+export type DatabaseList = z.infer<typeof databaseList>;
+export type DatabasePassword = z.infer<typeof databasePassword>;
