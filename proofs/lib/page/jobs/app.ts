@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freePorts } from '../../../../scripts/lib/fleet-files.mjs';
 import { addSite, sitePorts } from '../../../../tests/e2e/lib/named-sites.ts';
 import { NO_PEBBLE, startPebble } from '../../../../tests/e2e/lib/pebble.ts';
 import { until } from '../../../../tests/e2e/lib/until.ts';
@@ -37,12 +38,12 @@ export const jobs: PageJobs = async (context) => {
     if (code !== 0) throw new Error(`idunn ${words.join(' ')}: ${out}${err}`);
     return out.trim();
   };
-  const port = (offset: number): string => String(Number(new URL(fleet.url).port) + offset);
+  const { from: port } = await freePorts(0);
   await appendFile(join(fleet.directory, 'fleet.toml'), (await startPebble(scope, sitePorts(fleet))).fleetTable);
   await addSite(fleet, 'shop', ['shop.example.localhost'], true);
-  const diary = await addDiary(fleet, false, { hasMysql: true });
+  const diary = await addDiary(fleet, false, { hasMysql: true, port });
   await fleet.daemon();
-  await idunn('add', 'mariadb', '--to', 'diary', '--port', port(16));
+  await idunn('add', 'mariadb', '--to', 'diary', '--port', String(port + 1));
   await diary.up();
   await diary.get('/write/a');
   // The upload must take several pieces.
@@ -52,14 +53,11 @@ export const jobs: PageJobs = async (context) => {
   const link = await idunn('people', 'invite', 'Bo', '--role', 'developer', '--service', 'diary');
   const mate = await openDevice(context, link);
   await mate.page.goto(link);
-  await mate.page
-    .getByRole('button', { name: /passkey/ })
-    .first()
-    .click();
+  await press(mate.page, 'Create a passkey');
   await mate.page.getByRole('button', { name: 'Account of Bo' }).waitFor();
 
   await mate.page.goto('/services/diary');
-  await idunn('add', 'redis', '--to', 'diary', '--port', port(17));
+  await idunn('add', 'redis', '--to', 'diary', '--port', String(port + 2));
   const parts = mate.page.getByRole('region', { name: 'Databases' });
   await parts.getByText(/Redis \d+\.\d+/).waitFor();
   await look('overview', mate);

@@ -36,8 +36,11 @@ path = "worker.mjs"
 settle_ms = 100`;
 
 /** The service `diary` answers with its variables and its data. With settings it also has a worker and a job. */
-export async function addDiary(fleet: Fleet, hasSettings: boolean, { hasMysql = false } = {}) {
-  const port = Number(new URL(fleet.url).port) + 18;
+export async function addDiary(
+  fleet: Fleet,
+  hasSettings: boolean,
+  { hasMysql = false, port = Number(new URL(fleet.url).port) + 18 } = {},
+) {
   const root = join(fleet.work, 'diary');
   const only = (text: string): string => (hasSettings ? text : '');
   mkdirSync(root, { mode: 0o700 });
