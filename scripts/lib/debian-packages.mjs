@@ -87,6 +87,7 @@ export const DEBIAN_PACKAGES = [
   },
   { package: 'iptables', program: 'iptables', because: 'kube-proxy carries Services with it' },
   { package: 'curl', program: 'curl', because: 'the guides ask their apps with it', neededBy: /e2e\/guides/ },
+  { package: 'lego', program: 'lego', because: 'it orders the wildcard certificates' },
   { package: 'pebble', program: 'pebble', because: 'certificates are ordered from a real ACME server' },
   { package: 'openssh-server', program: '/usr/sbin/sshd', because: 'a fleet is reached over ssh', unit: 'ssh' },
   { package: 'debootstrap', program: 'debootstrap', because: 'Idunn is installed on a bare Debian' },

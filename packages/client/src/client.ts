@@ -153,6 +153,9 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
       target === undefined ? ask('listCertificates', {}) : ask('listTargetCertificates', { of: target }),
     /** Resolves once the order has begun. `certificates` shows its result. */
     renewCertificate: (name: string) => ask('renewCertificate', { body: { name } }),
+    wildcards: call('listWildcards'),
+    setWildcard: call('setWildcard'),
+    removeWildcard: (name: string) => ask('removeWildcard', { body: { name } }),
     doctor: call('getDoctor'),
     keys: call('listKeys'),
     createKey: (target: string) => ask('createKey', { body: { target } }),

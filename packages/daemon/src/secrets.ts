@@ -1,5 +1,6 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
 import type { SecretChange } from '@idunn/drivers';
+import { isWildcardName } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import {
   boundSecrets,
@@ -51,7 +52,7 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
   return {
     dependents: (target) => credentialUsers(store, target),
     async list(only) {
-      const named = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET);
+      const named = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name));
       const stored = named.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
         const bound = isStored(boundFor(target), name);
         const changedAt = new Date(changedAtMs).toISOString();

@@ -269,4 +269,5 @@ export { type ProjectServer, passwordVariableOf, serverContainer } from './proje
 export { canServeInternal } from './proxies/check.ts';
 export { SERVER_LOGIN } from './servers/programs.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
+export { openMirrors } from './tools/mirrors.ts';
 export { toolsDirectory } from './tools/store.ts';

@@ -31,3 +31,4 @@ export type { RouterMetrics } from './router.ts';
 export { acmeDirectory, acmeFiles, type PendingChallenge } from './tls/acme.ts';
 export { readPair } from './tls/pair.ts';
 export { placeholderCredentials } from './tls/placeholder.ts';
+export { isWildcardName, wildcardOver } from './tls/wildcards.ts';

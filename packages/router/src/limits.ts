@@ -137,6 +137,13 @@ export const LIMITS = {
   repeatedFaults: 3,
   faultsOverMs: 600_000,
 
+  /** A shorter body fits into one packet anyway. */
+  compressFromBytes: 1_024,
+  /** Beyond this time, all routes send plain bytes for the rest of the second. */
+  compressMsPerSecond: 250,
+  /** What a compressed answer keeps in memory between two pieces. */
+  compressWindowBytes: 8_192,
+
   logLinesPerSecond: 50,
 } as const;
 

@@ -65,7 +65,7 @@ export class Router {
   private constructor(options: RouterOptions) {
     this.#options = options;
     this.#accessLog = new AccessLog({ ...options, directory: options.accessDirectory });
-    this.settings = new SettingsCache(routeSettingsDirectory(options.stateFile), this.#accessLog, options.log);
+    this.settings = new SettingsCache(routeSettingsDirectory(options.stateFile), this.#accessLog, options);
     this.settings.reload(null);
     this.#observations = new Observations(options.clock);
     const surroundings = { ...options, inheritance: options.inheritance ?? NOTHING_INHERITED };

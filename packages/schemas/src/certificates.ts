@@ -5,6 +5,8 @@ export const certificateAnswer = z.object({
   schema: z.literal('idunn.certificate/v1'),
   name: z.string(),
   targets: z.array(z.string()),
+  /** The wildcard that covers this name. The fields below are then the wildcard's. */
+  wildcard: z.string().optional(),
   /** An unexpired certificate is stored. */
   valid: z.boolean(),
   /** An order is running or queued. */
@@ -33,5 +35,48 @@ export const certificates = z.object({
 
 export const renewCertificateRequest = z.strictObject({ name: z.string().min(1).max(253) });
 
+export const wildcardList = z.object({
+  schema: z.literal('idunn.wildcards/v1'),
+  wildcards: z.array(
+    z.object({
+      certificate: certificateAnswer,
+      /** `null` if the secret that names it cannot be read. */
+      provider: z.string().nullable(),
+      /** The host names that use it. */
+      covers: z.array(z.string()),
+    }),
+  ),
+  /** The DNS providers that the page offers. */
+  providers: z.array(
+    z.object({
+      code: z.string(),
+      title: z.string(),
+      credentials: z.array(z.object({ name: z.string(), label: z.string() })),
+    }),
+  ),
+  hasAuthority: z.boolean(),
+});
+
+const credential = z
+  .string()
+  .trim()
+  .min(1)
+  .max(8_192)
+  .refine((value) => !value.includes('\0'), 'text without a NUL');
+
+export const setWildcardRequest = z.strictObject({
+  /** The domain, with or without `*.` in front. */
+  name: z.string().min(1).max(200),
+  /** lego's code for the DNS provider. */
+  provider: z.string().regex(/^[a-z0-9][a-z0-9-]{0,63}$/, 'a provider’s code in lower case, such as cloudflare'),
+  /** lego's variables for that provider. No answer repeats them. */
+  credentials: z.record(z.string().regex(/^[A-Z][A-Z0-9_]{0,127}$/), credential),
+  agreeToTerms: z.boolean().optional(),
+});
+
+export const removeWildcardRequest = z.strictObject({ name: z.string().min(1).max(253) });
+
+export type WildcardList = z.infer<typeof wildcardList>;
+export type SetWildcardRequest = z.infer<typeof setWildcardRequest>;
 export type CertificateAnswer = z.infer<typeof certificateAnswer>;
 export type CertificateList = z.infer<typeof certificates>;

@@ -41,6 +41,10 @@ export interface Pebble {
   root(): Promise<string>;
   /** Lets one name resolve to an address of loopback, or with `null` to none. Not with `within`. */
   resolve(name: string, address: string | null): Promise<void>;
+  /** The address of its DNS server. */
+  readonly dns: string;
+  /** Adds a TXT record, or with `null` removes all of the name, which ends with a dot. Not with `within`. */
+  setText(host: string, value: string | null): Promise<void>;
   log(): string;
   /** How many certificates it has issued. */
   issued(): number;
@@ -117,6 +121,8 @@ export async function startPebble(t: Pick<Scope, 'after'>, options: PebbleOption
       await tell(to === null ? 'set-servfail' : 'clear-servfail', { host });
       if (to !== null) await tell('add-a', { host, addresses: [to] });
     },
+    dns,
+    setText: (host, value) => (value === null ? tell('clear-txt', { host }) : tell('set-txt', { host, value })),
     log: () => log,
     issued: () => log.match(/Issued certificate serial/g)?.length ?? 0,
   };

@@ -52,6 +52,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${release}/package/layers.ts`, rule: 'write', because: 'packs and unpacks the artifacts of packages' },
   { path: `${release}/package/store.ts`, rule: 'write', because: 'keeps packages' },
   { path: `${drivers}/build/git/subjects.ts`, rule: 'write', because: 'keeps the subjects of commits' },
+  { path: `${drivers}/traffic/acme/lego/install.ts`, rule: 'write', because: 'unpacks lego' },
+  { path: `${drivers}/traffic/acme/lego/order.ts`, rule: 'environment', because: 'lego needs the proxy’s variables' },
   { path: `${drivers}/traffic/router/settings-files.ts`, rule: 'write', because: 'keeps the settings of routes' },
   { path: `${drivers}/build/registry/image.ts`, rule: 'write', because: 'assembles an image in a scratch directory' },
   { path: `${drivers}/build/registry/image.ts`, rule: 'recursive-delete', because: 'clears that scratch directory' },

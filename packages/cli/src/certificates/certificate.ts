@@ -8,6 +8,7 @@ import { printable, printJson, printLines } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import { styleOf } from '../render/style.ts';
 import { issuedLine, renderCertificates } from './render.ts';
+import { saveWildcard } from './wildcard.ts';
 
 const LOOK_MS = 250;
 
@@ -27,14 +28,21 @@ export async function certificateList(
 export async function certificateRenew(
   environment: Environment,
   name: string,
-  options: CommonOptions,
+  options: CommonOptions & { readonly dns?: string; readonly agreeToTerms?: boolean },
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const begun = await context.client.renewCertificate(name);
+  const { dns, agreeToTerms } = options;
+  if (dns === 'off') {
+    const note = `Removed ${name} and its credentials. Each name that uses it orders its own certificate in time.`;
+    return show(context, context.client.removeWildcard(name), () => [note]);
+  }
+  const begun = await (dns === undefined
+    ? context.client.renewCertificate(name)
+    : saveWildcard(context, name, dns, agreeToTerms));
   if (!begun.ok) return refuse(environment, context.json, begun.refusal);
-  if (!context.json) environment.err.write(`Ordering a certificate for ${name}…\n`);
+  if (!context.json) environment.err.write(`Ordering a certificate for ${begun.value.name}…\n`);
   const ended = await afterOrder(context, begun.value, undefined, Number.POSITIVE_INFINITY);
   if (!ended.ok) return refuse(environment, context.json, ended.refusal);
   if (ended.value.failure !== null) {

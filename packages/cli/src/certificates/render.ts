@@ -9,13 +9,14 @@ export function renderCertificates({ certificates }: CertificateList, style: Sty
     return ['No running service asks for a certificate; a binding does with acme = true under [route.tls].'];
   }
   const head = ['name', 'targets', 'expires', 'challenge', 'next order'].map((word) => style.dim(word));
-  const rows = certificates.map(({ name, targets, valid, issued, nextOrderAt }) => {
+  const rows = certificates.map(({ name, targets, valid, issued, nextOrderAt, wildcard }) => {
     const expires = issued === null ? 'no certificate' : dateTimeOf(issued.expiresAt);
     const next = nextOrderAt === null ? 'under way' : dateTimeOf(nextOrderAt);
-    return [style.bold(name), targets.join(', '), valid ? expires : style.bad(expires), issued?.challenge ?? '-', next];
+    const challenge = wildcard ?? (name.startsWith('*.') ? 'dns-01' : (issued?.challenge ?? '-'));
+    return [style.bold(name), targets.join(', '), valid ? expires : style.bad(expires), challenge, next];
   });
-  const failed = certificates.flatMap(({ name, failures, failure }) =>
-    failure === null
+  const failed = certificates.flatMap(({ name, failures, failure, wildcard }) =>
+    failure === null || certificates.some((one) => one.name === wildcard)
       ? []
       : [
           '',

@@ -1,12 +1,12 @@
 import type { Answer, ChangeDomainsRequest, RouteChange } from '@idunn/client';
 import { awaitCertificates } from '../certificates/certificate.ts';
+import { withConsent } from '../certificates/terms.ts';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import { printUrls } from '../deploy/urls.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
 import { type FollowOptions, followTransaction } from '../follow/follow.ts';
 import { plain } from '../keys/authorize.ts';
-import { agrees } from '../render/confirm.ts';
 import { printLines } from '../render/print.ts';
 import { inFleet, valueOf } from '../secrets/secret.ts';
 import { renderDomains, renderRouteChange } from './render.ts';
@@ -44,18 +44,14 @@ export async function saveDomains(
   names: ChangeDomainsRequest,
   options: ChangeOptions,
 ): Promise<Answer<RouteChange>> {
-  const send = (agreeToTerms = false) =>
+  const send = (agreeToTerms: boolean) =>
     context.client.changeDomains(target, {
       ...names,
       ...commonOf(options),
       redirect: options.redirect,
       agreeToTerms,
     });
-  let saved = await send(options.agreeToTerms);
-  if (!saved.ok && saved.refusal.remedy.includes('--agree-to-terms') && !context.json) {
-    if (await agrees(context.environment, `${saved.refusal.reason} Do you agree?`)) saved = await send(true);
-  }
-  return saved;
+  return withConsent(context, options.agreeToTerms, send);
 }
 
 export const changePassword = (environment: Environment, target: string, options: ChangeOptions): Promise<number> =>

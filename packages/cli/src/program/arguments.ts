@@ -101,7 +101,7 @@ export const stores = (text: string, before: readonly Store[] = []): readonly St
 /** Normalizes a host name as a binding stores it: lower case, ASCII, and without a trailing dot. */
 export function hostName(text: string): string {
   if (text.includes('*'))
-    throw new InvalidArgumentError('A wildcard needs DNS-01, which Idunn does not do; give each name.');
+    throw new InvalidArgumentError('Give each name, not a wildcard. One wildcard certificate can serve them all.');
   const name = /[/:?#@\\]/.test(text) ? '' : domainToASCII(text).replace(/\.$/, '');
   return matching(
     /^(?=.{1,253}$)(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/,

@@ -13,4 +13,7 @@ export function certificateRoutes(server: FastifyInstance, parts: ApiParts, know
   });
   serve('listTargetCertificates', { knows }, async ({ params }) => ok(await certificates.list(params.target)));
   serve('renewCertificate', {}, async ({ body, by }) => certificates.renew(body.name, await by()));
+  serve('listWildcards', {}, async () => ok(await certificates.listWildcards()));
+  serve('setWildcard', {}, async ({ body, by }) => certificates.setWildcard(body, await by()));
+  serve('removeWildcard', {}, async ({ body, by }) => certificates.removeWildcard(body.name, await by()));
 }

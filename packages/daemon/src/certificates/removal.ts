@@ -1,4 +1,5 @@
 import { recordsOf } from '@idunn/authority';
+import { isWildcardName } from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
 import { readDomain } from '../page/domain-record.ts';
 import { PREVIEW_KIND, previewSchema } from '../previews/record.ts';
@@ -27,5 +28,5 @@ export async function removeCertificates(
   }
   // Include the routes' names, because a first order may be running that has stored nothing yet.
   const all = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
-  for (const name of all) if (!kept.has(name)) await acme.remove(name);
+  for (const name of all) if (!kept.has(name) && !isWildcardName(name)) await acme.remove(name);
 }

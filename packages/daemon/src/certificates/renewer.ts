@@ -1,13 +1,23 @@
 import { MachineSilent } from '@idunn/authority';
-import type { IssuedCertificate, NameRecord, OrderFailure, OrderFault } from '@idunn/drivers';
+import {
+  type IssuedCertificate,
+  type NameRecord,
+  type OrderFailure,
+  type OrderFault,
+  wildcardOver,
+} from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { AcmeAuthority, RouteContract } from '@idunn/release';
+import { coverageOf } from './coverage.ts';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
 
 /** Timers are monotonic, so the wall clock is read again after this time at the latest. */
 const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
+
+/** What asks for certificates. The wildcards listen nowhere. */
+export type CertifiedRoute = Pick<RouteContract, 'names' | 'tls' | 'redirect'> & Partial<Pick<RouteContract, 'listen'>>;
 
 export interface KeeperDeps {
   /** Each call throws `MachineSilent` while the machine is silent. */
@@ -15,13 +25,20 @@ export interface KeeperDeps {
   /** From the last reading of `fleet.toml`. */
   readonly authority: () => AcmeAuthority | null;
   /** The route of a target's admitted release. */
-  readonly routeOf: (target: string) => Promise<RouteContract | null>;
+  readonly routeOf: (target: string) => Promise<CertifiedRoute | null>;
   /** Makes the router read the files again, and answers whether it did. */
   readonly reload: () => Promise<boolean>;
   /** Reports why a target's certificates cannot be obtained. `null` clears the report. */
   readonly report: (target: string, detail: string | null) => void;
   /** Describes a route's address, for an operator whose DNS record points elsewhere. */
-  readonly whereIs: (route: RouteContract) => string | Promise<string>;
+  readonly whereIs: (route: CertifiedRoute) => string | Promise<string>;
+  /** The wildcards that may cover this machine's names. */
+  readonly wildcards?: {
+    look(): Promise<readonly KeptName[]>;
+    /** Stores the wildcard's certificate as that of the name, and returns whether it did. */
+    copy(wildcard: string, name: string): Promise<boolean>;
+  };
+  readonly orderEnded?: () => void;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   readonly log: (text: string) => void;
@@ -30,16 +47,18 @@ export interface KeeperDeps {
 export interface KeptName extends OrderSchedule {
   readonly name: string;
   readonly targets: readonly string[];
-  readonly route: RouteContract;
+  readonly route: CertifiedRoute;
   readonly certificate: IssuedCertificate | null;
   /** An order for this name is running or queued. */
   readonly isOrdering: boolean;
+  /** The wildcard that covers this name. The certificate, the schedule and the failure are then the wildcard's. */
+  readonly wildcard?: string;
 }
 
 /** Keeps a certificate for each name that an admitted route of one machine asks for, with one order at a time. */
 export class CertificateKeeper {
   readonly #deps: KeeperDeps;
-  readonly #routes = new Map<string, RouteContract>();
+  readonly #routes = new Map<string, CertifiedRoute>();
   /** Targets whose route is to be read again; `true`: an operator has just deployed it. */
   readonly #changed = new Map<string, boolean>();
   readonly #asked = new Set<string>();
@@ -101,14 +120,15 @@ export class CertificateKeeper {
     for (const name of this.#asked) if (!names.has(name)) this.#asked.delete(name);
     this.#cancelTimer?.();
     if (names.size === 0) return [];
-    if (this.#mustReload) this.#mustReload = !(await reload());
+    const wildcards = (await this.#deps.wildcards?.look()) ?? [];
     const kept: KeptName[] = [];
-    for (const name of [...names].toSorted()) kept.push(await this.#read(name));
+    for (const name of [...names].toSorted()) kept.push(await this.#cover(await this.#read(name), wildcards));
+    if (this.#mustReload) this.#mustReload = !(await reload());
     for (const target of this.#routes.keys()) {
       const failing = kept.filter(({ targets, isIncident }) => isIncident && targets.includes(target));
       report(target, failing.length === 0 ? null : failing.map(incidentText).join(' '));
     }
-    const due = kept.filter(({ isOrdering }) => isOrdering);
+    const due = kept.filter(({ isOrdering, wildcard }) => isOrdering && wildcard === undefined);
     const next = due.find(({ isValid }) => !isValid) ?? due.toSorted((a, b) => a.atMs - b.atMs)[0];
     if (next !== undefined && this.#order === null && !this.#stopped) this.#begin(next);
     const waits = kept.flatMap(({ atMs, isOrdering }) => (isOrdering ? [] : [atMs - clock.wallMs()]));
@@ -158,6 +178,29 @@ export class CertificateKeeper {
     return { ...schedule, name, targets: routes.map(([target]) => target).toSorted(), route, certificate, isOrdering };
   }
 
+  /** Gives a name the certificate of its wildcard. If the machine does not take it, the name orders its own. */
+  async #cover(own: KeptName, wildcards: readonly KeptName[]): Promise<KeptName> {
+    const { name, targets, route } = own;
+    const wildcard = wildcards.find((one) => one.name === wildcardOver(name));
+    if (wildcard === undefined || this.#order?.name === name) return own;
+    const coverage = coverageOf(wildcard, own.certificate, this.#deps.clock.wallMs());
+    if (coverage === 'own' || (coverage === 'copy' && !(await this.#copy(wildcard.name, name)))) return own;
+    this.#asked.delete(name);
+    // The wildcard has one incident for all of its names.
+    return { ...wildcard, name, targets, route, wildcard: wildcard.name, isIncident: false };
+  }
+
+  async #copy(wildcard: string, name: string): Promise<boolean> {
+    this.#mustReload = true;
+    try {
+      return (await this.#deps.wildcards?.copy(wildcard, name)) === true;
+    } catch (fault) {
+      if (fault instanceof MachineSilent) throw fault;
+      this.#deps.log(`${name} did not get the certificate of ${wildcard}: ${String(fault)}`);
+      return false;
+    }
+  }
+
   /** An unreadable certificate may be valid, so none is ordered (I10). Other names are unaffected. */
   #unreadable(fault: unknown): NameRecord {
     if (fault instanceof MachineSilent) throw fault;
@@ -182,6 +225,7 @@ export class CertificateKeeper {
         if (said.kind === 'issued') this.#issued(name);
         if (said.kind === 'silent') this.#mustReload = true;
         this.#lookSoon();
+        this.#deps.orderEnded?.();
       }),
     );
     this.#order = { name, ended };

@@ -6,13 +6,29 @@ import type { Hosts } from '../machines/hosts.ts';
 import { DASHBOARD, dashboardRoute, readDomain } from '../page/domain-record.ts';
 import { readRecord, readStaticPlan } from '../records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
-import { CertificateKeeper, type KeptName } from './renewer.ts';
+import { CertificateKeeper, type CertifiedRoute, type KeptName } from './renewer.ts';
+import { Wildcards } from './wildcards.ts';
 
 const ADDRESSES_SHOWN = 6;
 
 /** One keeper for each machine. Each machine places its own orders, because its router answers the challenges. */
-export function certificateKeepers({ fleet, machine, store, log }: DaemonContext, hosts: Hosts, engine: EngineApi) {
+export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine: EngineApi) {
+  const { fleet, machine, store, log } = context;
   const keepers = new Map<string, CertificateKeeper>();
+  const wildcards = new Wildcards(context, hosts, {
+    report,
+    orderEnded() {
+      for (const keeper of keepers.values()) keeper.follow([], false);
+    },
+  });
+  /** The dashboard and the wildcards share one incident. */
+  const sharedDetails = new Map<string, string | null>();
+
+  function report(target: string, detail: string | null): void {
+    if (target !== DASHBOARD && target !== WHOLE_FLEET) return engine.reportCertificates(target, detail);
+    sharedDetails.set(target, detail);
+    engine.reportCertificates(WHOLE_FLEET, [...sharedDetails.values()].filter(Boolean).join(' ') || null);
+  }
 
   async function routeOf(target: string, on: string): Promise<RouteContract | null> {
     if (target === DASHBOARD) {
@@ -44,7 +60,8 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
       authority: () => fleet.last.fleet.acme ?? null,
       routeOf: (target) => routeOf(target, name),
       reload: async () => (await port().reload()).ok,
-      report: (target, detail) => engine.reportCertificates(target === DASHBOARD ? WHOLE_FLEET : target, detail),
+      report,
+      wildcards: { look: () => wildcards.look(), copy: (wildcard, host) => wildcards.copy(wildcard, host, name) },
       whereIs: async (route) =>
         whereIs(
           route,
@@ -60,6 +77,7 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
   }
 
   return {
+    wildcards,
     /** Every keeper gets every target, because a target may have moved. */
     follow(targets: readonly string[], isDeployed: boolean): void {
       for (const name of new Set(targets.map((target) => engine.machineOf(target)))) {
@@ -70,20 +88,22 @@ export function certificateKeepers({ fleet, machine, store, log }: DaemonContext
     /** The names of a silent machine are left out. Throws `MachineSilent` if `renew` may be one of them. */
     async look(renew?: string): Promise<readonly KeptName[]> {
       const orSilence = (fault: unknown) => (fault instanceof MachineSilent ? fault : Promise.reject(fault));
-      const answers = await Promise.all([...keepers.values()].map((one) => one.look(renew).catch(orSilence)));
+      const answers = await Promise.all(
+        [wildcards, ...keepers.values()].map((one) => one.look(renew).catch(orSilence)),
+      );
       const kept = answers.flatMap((one) => (one instanceof MachineSilent ? [] : one));
       const silence = answers.find((one) => one instanceof MachineSilent);
       if (silence && renew !== undefined && !kept.some(({ name }) => name === renew)) throw silence;
       return kept;
     },
     async stop(): Promise<void> {
-      await Promise.all([...keepers.values()].map((keeper) => keeper.stop()));
+      await Promise.all([wildcards, ...keepers.values()].map((keeper) => keeper.stop()));
     },
   };
 }
 
-function whereIs({ listen, redirect }: RouteContract, addresses: readonly string[]): string {
-  const places = [listen, ...(redirect === null ? [] : [redirect])].map(({ host, port }) => `${host}:${port}`);
+function whereIs({ listen, redirect }: CertifiedRoute, addresses: readonly string[]): string {
+  const places = [listen ?? [], redirect ?? []].flat().map(({ host, port }) => `${host}:${port}`);
   const machine = addresses.length === 0 ? '' : `; this machine has ${addresses.slice(0, ADDRESSES_SHOWN).join(', ')}`;
   return `The route listens on ${places.join(' and ')}${machine}.`;
 }

@@ -56,11 +56,20 @@ const holdsBack = (failure: OrderFailure, certificate: IssuedCertificate | null)
   (failure.notBeforeMs ?? 0) > retryMs(failure, certificate, failure.atMs);
 
 /** No client trusts a staging CA, so trying one for a single name must not replace other certificates (I7). */
-const isOutdated = ({ origin }: IssuedCertificate, directory: string): boolean =>
-  origin !== null && directory !== '' && origin.directory !== directory && !STAGING.test(directory);
+function isOutdated(certificate: IssuedCertificate, directory: string): boolean {
+  const from = originOf(certificate)?.directory;
+  return from !== undefined && directory !== '' && from !== directory && !STAGING.test(directory);
+}
+
+export const isFromStaging = (certificate: IssuedCertificate): boolean =>
+  STAGING.test(originOf(certificate)?.directory ?? '');
+
+export const originOf = ({ origin, dnsOrigin }: IssuedCertificate): IssuedCertificate['origin' | 'dnsOrigin'] =>
+  origin ?? dnsOrigin;
 
 /** CAs backdate certificates, which would make a short-lived one due for renewal at once. */
-const startMs = ({ validFromMs, origin }: IssuedCertificate): number => Math.max(validFromMs, origin?.atMs ?? 0);
+const startMs = (certificate: IssuedCertificate): number =>
+  Math.max(certificate.validFromMs, originOf(certificate)?.atMs ?? 0);
 
 function renewalMs(certificate: IssuedCertificate): number {
   const chance = Number.parseInt(certificate.serial.slice(-4), 16) / 0x1_0000;

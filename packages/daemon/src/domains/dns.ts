@@ -1,5 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
+import type { CertificateAnswer } from '@idunn/client';
 
 export interface DnsCheck {
   /** `here`: every address is this server's. `missing`: the name has none. `unknown`: anything else. */
@@ -67,3 +68,7 @@ export async function checkDns(
       `server. Behind NAT or a proxy such as Cloudflare it may. Otherwise keep only ${record}.`;
   return result('unknown', `${found}. ${advice}`);
 }
+
+/** Whether the authority has reached this server under the name. For a wildcard, it only reads a TXT record. */
+export const provesAddress = (certificate: CertificateAnswer | null): boolean =>
+  certificate?.valid === true && certificate.failure === null && Boolean(certificate.issued?.challenge);

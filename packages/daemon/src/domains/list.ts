@@ -12,7 +12,7 @@ import {
 } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { readRecord } from '../records.ts';
-import { checkDns, type DnsCheck, recordFor } from './dns.ts';
+import { checkDns, type DnsCheck, provesAddress, recordFor } from './dns.ts';
 
 export type DomainDeps = ApiParts['domains'] & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
@@ -80,7 +80,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
       url: urlOf({ ...route, names: [name] }, isClusterBinding(binding)),
       redirectsTo: leadsTo(route) ?? null,
       state: stateOf(leadsTo(saved), leadsTo(live)),
-      dns: await check(name, certificate?.valid && !certificate.failure),
+      dns: await check(name, provesAddress(certificate)),
       certificate,
     };
   });

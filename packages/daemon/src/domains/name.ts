@@ -10,7 +10,11 @@ export function domainOf(typed: string): Outcome<string> {
   const name = URL.parse(`https://${text.replace(/^[a-z]+:\/\//i, '')}`)?.hostname.replace(/\.$/, '') ?? '';
   const not = (why: string, remedy = 'Give a name such as shop.example.org.'): Outcome<never> =>
     refused(refusal('request-invalid', why, { remedy }));
-  if (name.includes('*')) return not('Idunn cannot order a certificate for a wildcard.', 'Add each name by itself.');
+  if (name.includes('*'))
+    return not(
+      'A domain cannot be a wildcard.',
+      'Add each name by itself. One wildcard certificate can serve them all.',
+    );
   if (isIP(name) !== 0 || isIP(text) !== 0 || name.startsWith('[')) return not('An IP address is not a domain.');
   // The parser of URLs would drop a line break, and read an email address as a login.
   const isMisread = /[\t\r\n]/.test(text) || (!hasScheme && /^[^/]*@/.test(text));

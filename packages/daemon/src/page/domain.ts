@@ -6,7 +6,7 @@ import { digestJson, type Outcome, ok, type Refusal, refusal, refused, StoreFaul
 import type { CertificateService } from '../certificates/compose.ts';
 import type { DaemonContext } from '../context.ts';
 import { ensureAuthority } from '../domains/authority.ts';
-import { checkDns } from '../domains/dns.ts';
+import { checkDns, provesAddress } from '../domains/dns.ts';
 import { domainOf } from '../domains/name.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { listRecords } from '../records.ts';
@@ -109,7 +109,7 @@ export function dashboardDomain(
     async describe(): Promise<DeepReadonly<DashboardDomain>> {
       const domain = await readDomain(store);
       const held = await certificate();
-      const facts = { listenHost: domain?.listen.host, hasCertificate: held?.valid && !held.failure };
+      const facts = { listenHost: domain?.listen.host, hasCertificate: provesAddress(held) };
       const dns = domain && (await checkDns(domain.name, await host.certificates.addresses(), facts));
       const found = { url: domain && originOf(domain), dns: dns?.detail ?? null, certificate: held };
       return { schema: 'idunn.dashboard-domain/v1', ...found, problem };

@@ -1,5 +1,6 @@
 import type { PageRole } from '@idunn/client';
 import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
+import { isOfferedLogin } from '../certificates/dns-providers.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -156,6 +157,12 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/notify/test': 'operate',
   'POST /v1/notify/remove': 'operate',
   'POST /v1/certificates/renew': 'operate',
+  'GET /v1/wildcards': 'operate',
+  // Other providers and variables could make lego run a program, read a file or call an address of the caller's choice.
+  'POST /v1/wildcards': only('name provider credentials agreeToTerms', ({ body }) =>
+    isOfferedLogin(body['provider'], body['credentials']) ? 'operate' : null,
+  ),
+  'POST /v1/wildcards/remove': only('name'),
   'POST /v1/region': ({ body }) =>
     isOneOf(body['action'], 'drain', 'end-drain', 'move', 'rebalance') ? 'operate' : null,
 };

@@ -68,9 +68,9 @@ export function whyNoCertificate(
   orders: FollowedRecord['orders'],
   nowMs: number,
 ): Refusal | null {
-  const files = 'name the files of a wildcard certificate in previews.certificate and previews.key';
+  const wildcard = 'add a wildcard certificate in the app’s tab Domains';
   if (acme === undefined) {
-    const remedy = `Run idunn domain add with --agree-to-terms once, or ${files}.`;
+    const remedy = `Run idunn domain add with --agree-to-terms once, or ${wildcard}.`;
     return refusal('acme-not-configured', 'A preview needs a certificate, and the fleet has no authority.', { remedy });
   }
   if (!/(?:^|\.)letsencrypt\.org$/.test(URL.parse(acme.directory)?.hostname ?? '')) return null;
@@ -82,6 +82,6 @@ export function whyNoCertificate(
   const name = counted === same ? host : siteOf(host);
   const reason = `Previews have had ${counted.length} certificates for ${name} this week.`;
   return refusal('preview-limit', `${reason} Let’s Encrypt would soon refuse more.`, {
-    remedy: `Wait until ${until}, or ${files}.`,
+    remedy: `Wait until ${until}, or ${wildcard}.`,
   });
 }

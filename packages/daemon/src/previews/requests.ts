@@ -2,8 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest } from '@idunn/client';
+import { wildcardOver } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { fleetOn } from '@idunn/release';
+import { isReliable } from '../certificates/coverage.ts';
 import { recordGrant } from '../new-service/add.ts';
 import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';
 import { follow, markOf } from './decide.ts';
@@ -92,7 +94,9 @@ async function want(
     return refused(refusal('preview-name-taken', `${titleOf(known.ref)} has the name that ${titleOf(ref)} would get.`));
   const isNew = known === undefined || known.wish.isRemoved;
   const address = addressOf(production.app.binding, production.settings);
-  const isOrdered = (isNew || known.host !== host) && 'acme' in (address.tls ?? {});
+  const needsCertificate = (isNew || known.host !== host) && 'acme' in (address.tls ?? {});
+  const wildcard = needsCertificate ? await state.drivers.hosts.local.certificates.read(wildcardOver(host)) : null;
+  const isOrdered = wildcard !== null && !isReliable(wildcard.certificate, atMs);
   const orders = state.followed.all().flatMap((one) => one.orders);
   const why =
     (isNew ? whyFull(state, production) : null) ??

@@ -74,7 +74,10 @@ export function changedText(
   }
   if (listen !== undefined) set('route', 'listen', listen);
   if (route?.protocol === 'tcp') set('route', 'protocol', 'tcp');
-  else if (listen !== undefined && binding.route === undefined) settings.push(...PROTECTIONS);
+  else if (listen !== undefined && binding.route === undefined) {
+    settings.push(...PROTECTIONS);
+    set('route', 'compress', true);
+  }
   const text = settings.reduce((sum, setting) => withSetting(sum, ...setting), document.text);
   return request.completes === true ? text.replace(DRAFT_LINE, '') : text;
 }

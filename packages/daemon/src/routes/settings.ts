@@ -154,9 +154,11 @@ export class RouteSettingsKeeper {
     // A typing mistake in the binding must not turn the log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
     const isHidden = bound ? (bound.preview_of ?? bound.staging_of) !== undefined : this.#stored(target)?.noindex;
-    // A preview that was removed leaves no file.
-    const noindex = isHidden && (await readRecord(this.#context.store, 'target', target)) !== null;
+    // A service that was removed leaves no file.
+    const exists = (await readRecord(this.#context.store, 'target', target)) !== null;
+    const noindex = isHidden && exists;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
+    const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);
     const wanted = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),
@@ -167,7 +169,13 @@ export class RouteSettingsKeeper {
     this.#missed.delete(target);
     const hasOwnRouter = route !== null && !this.#hosts.hasFilesHere(machine);
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
-      const applied = await host.routeSettings?.apply(target, wanted).catch(asRefused);
+      const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
+      let applied = await send(compress ? { ...wanted, compress } : wanted);
+      // An older agent refuses all settings for one unknown field, and maintenance must still reach it.
+      if (compress && applied?.ok === false && applied.refusal.code === 'agent-too-old') {
+        this.#context.log.warn({ target, machine }, 'the agent is too old to compress answers; upgrade it');
+        applied = await send(wanted);
+      }
       if (applied?.ok === true) continue;
       // An agent has this port only once it has greeted this daemon.
       this.#missed.add(target);

@@ -299,6 +299,9 @@ export function fakeParts(engine: EngineApi): ApiParts {
     certificates: {
       list: async () => ({ schema: 'idunn.certificates/v1', directory: null, certificates: [] }),
       renew: async (name) => refused(refusal('certificate-unknown', name)),
+      listWildcards: async () => ({ schema: 'idunn.wildcards/v1', wildcards: [], providers: [], hasAuthority: false }),
+      setWildcard: async ({ name }) => refused(refusal('acme-not-configured', name)),
+      removeWildcard: async (name) => refused(refusal('certificate-unknown', name)),
     },
     backups: {
       take: ({ target }) => Promise.resolve(refused(refusal('nothing-to-back-up', `${target} keeps no state`))),

@@ -35,7 +35,8 @@ export interface ErrorPageFile {
 }
 
 /** What holds for a target's route whichever build serves. */
-export interface WantedRouteSettings extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'sleep'> {
+export interface WantedRouteSettings
+  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'sleep'> {
   readonly pages?: readonly ErrorPageFile[];
 }
 

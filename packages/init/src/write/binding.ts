@@ -149,6 +149,7 @@ export function routeText(place: BindingResources, isStream: boolean): readonly 
       domains.length > 0 && 'redirect = { host = "0.0.0.0", port = 80 }',
       setting('prefixes', place.prefix),
       place.stripPrefix && 'strip_prefix = true',
+      !isStream && !cluster && 'compress = true',
       !isStream && '# Behind a proxy of your own, name its address here: its X-Forwarded-* headers are then trusted.',
       !isStream && `trusted_proxies = ${listOf(place.trustsLoopback === true ? ['127.0.0.1', '::1'] : [])}`,
     ),

@@ -143,9 +143,10 @@ export function withImage(binding: string, service: ImageService, place: Binding
     /^(?:source|registry)\b/.test(name) ||
     (/^(?:route|endpoint)\b/.test(name) && isRouted) ||
     (name === 'state' && !sections.some((one) => /^state\b/.test(one.name)));
-  const taken = fresh
-    .filter(isWanted)
-    .map((one) => ({ ...one, entries: one.entries.filter(({ key }) => key !== 'trusted_proxies') }));
+  const taken = fresh.filter(isWanted).map((one) => ({
+    ...one,
+    entries: one.entries.filter(({ key }) => key !== 'trusted_proxies' && key !== 'compress'),
+  }));
   return textOfSections(overlaid(sections, taken));
 }
 

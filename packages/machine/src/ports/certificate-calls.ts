@@ -24,6 +24,7 @@ const issued = object({
   validFromMs: ms,
   expiresAtMs: ms,
   origin: object({ directory: text, challenge, atMs: ms }).nullable(),
+  dnsOrigin: object({ directory: text, challenge: z.literal('dns-01'), atMs: ms }).exactOptional(),
 });
 const authority = object({ directory: text, contact: text.nullable(), caFile: text.nullable() });
 const box = object({ ephemeral: text, encrypted: text });

@@ -122,6 +122,8 @@ const inRelease = text.refine((path) => !path.split('/').includes('..'));
 const wanted = object({
   maintenance: maybe(object({ since: text, actor: text, reason: maybe(text) })),
   accessLog: maybe(z.literal(false)),
+  compress: maybe(z.literal(true)),
+  noindex: maybe(z.literal(true)),
   pages: maybe(list(object({ name, release: digest, path: inRelease, digest }))),
 });
 

@@ -16,7 +16,10 @@ test('the contract of a route with ACME names no file', () => {
 });
 
 test('what ACME cannot prove is refused with the reason', () => {
-  assert.match(faults(routed('names = ["*.example.org"]')), /\*\.example\.org is a wildcard, which needs DNS-01/);
+  assert.match(
+    faults(routed('names = ["*.example.org"]')),
+    /\*\.example\.org is a wildcard; with acme = true list each name/,
+  );
   assert.match(faults(routed('names = ["192.0.2.1"]')), /192\.0\.2\.1 is an address/);
   assert.match(faults(routed('')), /ACME needs the host names/);
   assert.match(faults(routed(`${NAMES}\nprotocol = "tcp"`)), /only an http route/);

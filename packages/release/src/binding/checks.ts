@@ -204,7 +204,7 @@ function checkTls(
   names.forEach((name, index) => {
     const path = ['route', 'names', index];
     if (name.startsWith('*.')) {
-      not(path, `route.names: ${name} is a wildcard, which needs DNS-01; list each name, or use certificate files`);
+      not(path, `route.names: ${name} is a wildcard; with acme = true list each name, or use certificate files`);
     } else if (/(?:^|\.)\d+$/.test(name))
       not(path, `route.names: ${name} is an address, and ACME is asked only for host names`);
   });

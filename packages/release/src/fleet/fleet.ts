@@ -49,6 +49,8 @@ export interface Fleet {
   /** If omitted, the container engine's socket is at one of its usual paths. */
   readonly containers?: { readonly socket: string };
   readonly acme?: AcmeAuthority;
+  /** The operator's own lego, with further options. */
+  readonly lego?: readonly string[];
   /** The ladder that the page shows. The paths are absolute. */
   readonly ladder?: { readonly file: string; readonly places: string | null };
   readonly checkers?: Checkers;
@@ -131,6 +133,7 @@ export function assembleFleet(
       ...(acme === undefined
         ? {}
         : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
+      ...(acme?.lego === undefined ? {} : { lego: acme.lego }),
       ...(ladder === undefined ? {} : { ladder: { file: resolve(root, ladder.file), places } }),
       ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
       ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),

@@ -86,6 +86,12 @@ export const fleetShape = {
       directory: z.url({ protocol: /^https$/, error: 'the https URL of an ACME directory' }).max(2_048),
       agree_to_terms: z.literal(true, 'true, once you agree to the terms of service of the authority'),
       contact: z.email('an e-mail address').max(254).optional(),
+      /** A lego to use instead of the one that Idunn downloads, and further options for it. */
+      lego: z
+        .array(word.min(1).max(4_096))
+        .max(32)
+        .refine((argv) => argv[0]?.startsWith('/'), 'an absolute path, and then options')
+        .optional(),
       /** A CA file to trust for the ACME directory, instead of the public roots. */
       ca_file: word.min(1).max(4_096).startsWith('/', 'an absolute path').optional(),
     })

@@ -73,6 +73,10 @@ export class ClientConnection implements ClientSide, Connection {
     return this.#socket.readableEnded && (this.#input.length === 0 || this.#body !== null);
   }
 
+  get requestLines(): string | undefined {
+    return this.#request?.lines;
+  }
+
   listen(events: ClientEvents): void {
     this.#events = events;
   }

@@ -23,6 +23,7 @@ export interface StreamOwner {
 export class ClientStream implements ClientSide {
   readonly halfClosed = false;
   isCall = false;
+  requestLines = '';
   readonly #stream: ServerHttp2Stream;
   readonly #host: ConnectionHost;
   readonly #owner: StreamOwner;
@@ -53,6 +54,7 @@ export class ClientStream implements ClientSide {
       const text = requestTextOf(headers, raw, !stream.endAfterHeaders && headers['content-length'] === undefined);
       const head = text.length > LIMITS.clientHeaderBytes ? 'request-header-too-large' : readRequestHead(text, peer);
       if (typeof head === 'string') return refuse(this, head);
+      this.requestLines = head.lines;
       this.#bodyPending = head.hasBody;
       if (head.hasBody) {
         readBody(stream.pause(), head.framing, this.#barrier, {

@@ -11,6 +11,8 @@ const schema = z.object({
   /** The service's own pages, as their bytes. */
   pages: z.object({ 502: page, 503: page, 504: page, maintenance: page }).exactOptional(),
   accessLog: z.literal(false).exactOptional(),
+  /** The router compresses text. An older router ignores this. */
+  compress: z.literal(true).exactOptional(),
   /** Every answer asks search engines not to index it. */
   noindex: z.literal(true).exactOptional(),
   /** While the route has no other members than `activations`, requests wait. After a `failed` wake they get 503. */

@@ -5,6 +5,7 @@ import { NO_BYTES } from '../http/input.ts';
 import { statusLine } from '../http/registry.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import type { ClientSide } from './sides.ts';
+import { acceptsHtml, visitorPage } from './visitor-page.ts';
 
 /** Every answer that the router gives in place of a service. */
 const STATUS = {
@@ -50,7 +51,7 @@ export const isFailure = (code: RefusalCode): boolean => STATUS[code] >= 500;
 export const isByLimit = (code: RefusalCode): boolean =>
   ['request-body-too-large', 'request-late', 'backend-answer-late', 'route-connections-exhausted'].includes(code);
 
-/** Responds with the reason and the remedy. A 503 includes `Retry-After` (RFC 9110, 10.2.3). */
+/** Responds with the reason and the remedy, or to a browser with a page. A 503 has `Retry-After` (RFC 9110, 10.2.3). */
 export function refuse(client: ClientSide, code: RefusalCode): void {
   if (client.isCall === true)
     return answer(client, 200, `Content-Type: application/grpc\r\n${callEnd(code)}`, NO_BYTES);
@@ -64,6 +65,9 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
   const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
   const login = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
+  // In a region, the first router needs the marked refusal to count it, and then makes the page itself.
+  if (mark === '' && acceptsHtml(client.requestLines ?? ''))
+    return answer(client, status, `${PAGE_LINES}${again}${login}`, visitorPage(code, status));
   const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}${login}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));
 }

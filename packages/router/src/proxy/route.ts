@@ -337,9 +337,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       return refuse(client, 'route-without-member');
     }
     const other = isOwn ? undefined : this.contract.nameRedirects?.[nameOf(head.host)];
+    const request = client instanceof RoutedClient ? client.forwarded : head;
     if (typeof other === 'string') redirectToName(client, other, head.host, asked, this.contract.tls !== null);
-    else if (isOwn || this.gate === null) new Exchange(this, client, head).begin();
-    else this.gate.check(client, head, this.trusts, () => new Exchange(this, client, head).begin());
+    else if (isOwn || this.gate === null) new Exchange(this, client, request).begin();
+    else this.gate.check(client, head, this.trusts, () => new Exchange(this, client, request).begin());
   }
 
   /** Accepts a client's connection from the listener of the served snapshot. None of its data has been read. */

@@ -1,5 +1,7 @@
 import type { Clock } from '@idunn/kernel';
 import type { AccessLog } from '../access/access-log.ts';
+import { Compression } from '../compression/compression.ts';
+import type { CompressionBudget } from '../compression/time-budget.ts';
 import type { AnswerHead } from '../http/answer-head.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import type { PageName } from '../model/route-settings.ts';
@@ -29,9 +31,11 @@ export interface ClientSettings {
   readonly pages: ReadonlyMap<PageName, Buffer>;
   readonly accessLog: AccessLog | null;
   readonly noindex?: true | undefined;
+  /** Present if the route compresses. */
+  readonly compression?: CompressionBudget | undefined;
 }
 
-/** Sits between a client and its exchange. It writes the access log entry, and supplies the route's custom pages. */
+/** Sits between a client and its exchange. It logs the request, compresses, and supplies the route's own pages. */
 export class RoutedClient implements ClientSide, ClientEvents {
   readonly isCall: boolean;
   readonly passes: number;
@@ -41,6 +45,7 @@ export class RoutedClient implements ClientSide, ClientEvents {
   readonly #route: ClientRoute;
   readonly #settings: ClientSettings;
   readonly #begunMs: number;
+  readonly #compression: Compression | undefined;
   #events: ClientEvents | null = null;
   #status = CLIENT_GONE;
   #bytes = 0;
@@ -55,11 +60,21 @@ export class RoutedClient implements ClientSide, ClientEvents {
     this.#asked = asked;
     this.#route = route;
     this.#settings = settings;
+    this.#compression = settings.compression && new Compression(head, settings.compression);
     this.#begunMs = route.clock.monotonicMs();
   }
 
   get halfClosed(): boolean {
     return this.#client.halfClosed;
+  }
+
+  get requestLines(): string {
+    return this.#head.lines;
+  }
+
+  /** The request as the service gets it. */
+  get forwarded(): RequestHead {
+    return this.#compression?.forwarded ?? this.#head;
   }
 
   pageFor(name: PageName): Buffer | undefined {
@@ -86,10 +101,11 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   answer(head: AnswerHead, rest?: 'unwanted'): void {
     this.#status = head.status;
-    this.#client.answer(this.#marked(head), rest);
+    this.#client.answer(this.#marked(this.#compression?.answer(head) ?? head), rest);
   }
 
-  write(piece: Buffer, trailers: string | null): boolean {
+  write(plain: Buffer, trailers: string | null): boolean {
+    const piece = this.#compression?.encode(plain, trailers !== null) ?? plain;
     this.#bytes += piece.length;
     // Log before writing the last piece, which lets the client start its next request.
     if (trailers !== null) this.#end();

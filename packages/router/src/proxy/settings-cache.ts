@@ -1,4 +1,6 @@
+import type { Clock } from '@idunn/kernel';
 import type { AccessLog } from '../access/access-log.ts';
+import { CompressionBudget } from '../compression/time-budget.ts';
 import { type Log, whereOf } from '../log.ts';
 import {
   type PageName,
@@ -7,6 +9,7 @@ import {
   targetsWithRouteSettings,
 } from '../model/route-settings.ts';
 import type { ClientSettings } from './routed-client.ts';
+import { visitorPage } from './visitor-page.ts';
 
 export interface LiveSettings extends ClientSettings {
   readonly inMaintenance: boolean;
@@ -14,30 +17,22 @@ export interface LiveSettings extends ClientSettings {
   readonly sleep?: RouteSettings['sleep'];
 }
 
-const MAINTENANCE_PAGE = Buffer.from(`<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Down for maintenance</title>
-<body style="font-family: system-ui, sans-serif; margin: 20vh auto; max-width: 32rem; padding: 0 1rem">
-<h1>Down for maintenance</h1>
-<p>This site will be back soon. Please try again later.</p>
-</body>
-</html>
-`);
+const MAINTENANCE_PAGE = visitorPage('route-in-maintenance', 503);
 
 /** The settings of each target's route, as their files were last read. */
 export class SettingsCache {
   readonly #directory: string;
   readonly #accessLog: AccessLog;
   readonly #log: Log;
+  readonly #compression: CompressionBudget;
   readonly #defaults: LiveSettings;
   readonly #settings = new Map<string, LiveSettings>();
 
-  constructor(directory: string, accessLog: AccessLog, log: Log) {
+  constructor(directory: string, accessLog: AccessLog, { log, clock }: { readonly log: Log; readonly clock: Clock }) {
     this.#directory = directory;
     this.#accessLog = accessLog;
     this.#log = log;
+    this.#compression = new CompressionBudget(clock);
     this.#defaults = { inMaintenance: false, pages: new Map(), accessLog };
   }
 
@@ -66,7 +61,8 @@ export class SettingsCache {
     else this.#settings.set(target, this.#liveOf(settings));
   }
 
-  #liveOf({ maintenance, pages: own = {}, accessLog, transparent, noindex, sleep }: RouteSettings): LiveSettings {
+  #liveOf(settings: RouteSettings): LiveSettings {
+    const { maintenance, pages: own = {}, accessLog, transparent, noindex, sleep, compress } = settings;
     const pages = new Map<PageName, Buffer>();
     for (const name of [502, 503, 504, 'maintenance'] as const) {
       if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
@@ -76,6 +72,7 @@ export class SettingsCache {
       inMaintenance: maintenance !== undefined,
       isTransparent: transparent === true,
       noindex,
+      compression: compress && this.#compression,
       sleep,
       pages,
       accessLog: accessLog === false ? null : this.#accessLog,

@@ -22,6 +22,8 @@ export interface ClientSide {
   readonly isCall?: boolean;
   /** How many times routers have forwarded the request. Absent means never. */
   readonly passes?: number;
+  /** The fields of the request, if it could be read. */
+  readonly requestLines?: string | undefined;
   /** The page that this client gets in place of the router's own JSON, if any. */
   pageFor?(name: PageName): Buffer | undefined;
   listen(events: ClientEvents): void;

@@ -7,6 +7,7 @@ import { LIMITS } from '../limits.ts';
 import type { Log } from '../log.ts';
 import { acmeFiles, Challenges } from './acme.ts';
 import { type Pair, type PairFiles, placeholderPair, readPair } from './pair.ts';
+import { readWildcards, wildcardOver } from './wildcards.ts';
 
 /** `name`: the host whose certificate the daemon obtains by ACME. Its file may not be there yet. */
 type Source = PairFiles & { readonly name?: string };
@@ -32,6 +33,9 @@ export class Certificates {
   readonly challenges: Challenges;
   readonly #held = new Map<string, Held>();
   readonly #state: string;
+  /** These serve the names that have no certificate yet, and those that no route has. */
+  #wildcards: ReadonlyMap<string, Pair> = new Map();
+  #readingWildcards: Promise<void>;
   #placeholder: Pair | null = null;
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -50,6 +54,7 @@ export class Certificates {
     this.#timers = timers;
     this.#log = log;
     this.#changed = changed;
+    this.#readingWildcards = this.#readWildcards();
   }
 
   /**
@@ -79,8 +84,11 @@ export class Certificates {
   /** The certificate for a client that requests `name`: the first that matches, or else the first of all. */
   pairFor(contract: RouteContract, name: string): Pair | null {
     if (contract.tls?.acme === true) {
-      const own = contract.names.includes(name) ? name : (contract.names[0] ?? '');
-      return this.#held.get(own)?.pair ?? (this.#placeholder ??= placeholderPair());
+      const wildcard = this.#wildcards.get(wildcardOver(name));
+      const pair = contract.names.includes(name)
+        ? (this.#held.get(name)?.pair ?? wildcard)
+        : (wildcard ?? this.#held.get(contract.names[0] ?? '')?.pair);
+      return pair ?? (this.#placeholder ??= placeholderPair());
     }
     const pairs = this.#of(contract).flatMap(({ pair }) => (pair === null ? [] : [pair]));
     return pairs.find((pair) => pair.fits(name)) ?? pairs[0] ?? null;
@@ -99,7 +107,9 @@ export class Certificates {
   /** Reads every file again now. */
   async reload(): Promise<void> {
     for (const held of this.#held.values()) this.#read(held);
+    this.#readingWildcards = this.#readingWildcards.then(() => this.#readWildcards());
     await Promise.all([...this.#held.values()].map(({ reading }) => reading));
+    await this.#readingWildcards;
   }
 
   /** Drops the certificates that none of these contracts uses. */
@@ -110,6 +120,10 @@ export class Certificates {
 
   close(): void {
     for (const [id, held] of this.#held) this.#drop(id, held);
+  }
+
+  async #readWildcards(): Promise<void> {
+    this.#wildcards = await readWildcards(this.#state);
   }
 
   #sources({ tls, names }: RouteContract): readonly Source[] {

@@ -257,6 +257,9 @@ const secrets = {
     'renewCertificateRequest',
     'certificateAnswer',
   ),
+  listWildcards: get('/v1/wildcards', 'Wildcard certificates, and the usual DNS providers', 'wildcardList'),
+  setWildcard: post('/v1/wildcards', 'Save a wildcard, and order it', 'setWildcardRequest', 'certificateAnswer'),
+  removeWildcard: post('/v1/wildcards/remove', 'Stop renewing a wildcard', 'removeWildcardRequest', 'wildcardList'),
 };
 
 const machines = {

@@ -39,6 +39,7 @@ export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
 export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
   app: () => import('./app.ts'),
   domains: () => import('./domains.ts'),
+  wildcard: () => import('./wildcard.ts'),
   timeline: () => import('./timeline.ts'),
   terminal: () => import('./terminal.ts'),
   home: () => import('./home.ts'),

@@ -35,6 +35,8 @@ export interface IssuedCertificate {
   readonly expiresAtMs: number;
   /** How the certificate was obtained. `null` for a file that Idunn did not write. */
   readonly origin: { readonly directory: string; readonly challenge: ChallengeType; readonly atMs: number } | null;
+  /** Takes the place of `origin` for a wildcard, because older daemons refuse an agent's answer with its challenge. */
+  readonly dnsOrigin?: { readonly directory: string; readonly challenge: 'dns-01'; readonly atMs: number };
 }
 
 /** What the state directory stores for one host name. */

@@ -9,6 +9,7 @@ import { type IssuedCertificate, type NameRecord, ORDER_FAULTS, type OrderFailur
 
 const challenge = z.enum(['http-01', 'tls-alpn-01']);
 const originSchema = z.object({ directory: z.string(), challenge, atMs: z.number() });
+const dnsOriginSchema = originSchema.extend({ challenge: z.literal('dns-01') });
 const failureSchema = z.object({
   code: z.enum(ORDER_FAULTS),
   reason: z.string(),
@@ -52,7 +53,7 @@ export class AcmeStore {
     const files = this.filesOf(name);
     const certificate = certificateIn(files.certificate, name, await readIfThere(files.certificate));
     const failure = parsed(failureSchema, await readIfThere(files.failure));
-    const isOver = failure !== null && failure.atMs < (certificate?.origin?.atMs ?? 0);
+    const isOver = failure !== null && failure.atMs < ((certificate?.origin ?? certificate?.dnsOrigin)?.atMs ?? 0);
     const openOrder = (await this.openOrder(name))?.directory ?? null;
     return { certificate, failure: isOver ? null : failure, openOrder };
   }
@@ -82,21 +83,28 @@ export class AcmeStore {
 }
 
 /** The origin is stored in the first line, which PEM readers skip. So it is replaced together with the certificate. */
-export const certificateText = (origin: NonNullable<IssuedCertificate['origin']>, key: string, chain: string): string =>
-  `# ${JSON.stringify(origin)}\n${key}${chain}`;
+export const certificateText = (
+  origin: NonNullable<IssuedCertificate['origin' | 'dnsOrigin']>,
+  key: string,
+  chain: string,
+): string => `# ${JSON.stringify(origin)}\n${key}${chain}`;
 
 /** `null` unless the text holds a certificate for the name, with its key. */
 export function certificateIn(file: string, name: string, text: string | null): IssuedCertificate | null {
   if (text === null) return null;
   try {
     const x509 = new X509Certificate(text);
-    if (x509.checkHost(name) === undefined || !x509.checkPrivateKey(createPrivateKey(text))) return null;
+    const host = name.replace('*', 'any-label');
+    if (x509.checkHost(host) === undefined || !x509.checkPrivateKey(createPrivateKey(text))) return null;
+    const firstLine = /^# (.*)/.exec(text)?.[1] ?? null;
+    const dnsOrigin = parsed(dnsOriginSchema, firstLine);
     return {
       file,
       serial: x509.serialNumber,
       validFromMs: Date.parse(x509.validFrom),
       expiresAtMs: Date.parse(x509.validTo),
-      origin: parsed(originSchema, /^# (.*)/.exec(text)?.[1] ?? null),
+      origin: parsed(originSchema, firstLine),
+      ...(dnsOrigin && { dnsOrigin }),
     };
   } catch {
     return null;

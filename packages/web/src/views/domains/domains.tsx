@@ -7,7 +7,9 @@ import { Section, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/refusal.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, type TabProps, Tag } from '../service/bits.tsx';
+import { AGAIN_MS, certificateText } from './certificate-text.ts';
 import { AddDomain, RemoveDomain, RemovePassword, SetPassword } from './dialogs.tsx';
+import { Wildcards } from './wildcards.tsx';
 
 const STATES = {
   live: <Tag tone="good">Live</Tag>,
@@ -15,14 +17,6 @@ const STATES = {
   leaving: <Tag tone="warn">Removed, still live</Tag>,
 };
 const DNS_TONES = { here: 'good', missing: 'bad', unknown: '' };
-/** No event reports a DNS record or a certificate, so the tab asks again. */
-const AGAIN_MS = { changing: 1_000, settled: 30_000 };
-
-function certificateText({ certificate }: DomainList['domains'][number]): string {
-  if (certificate === null) return 'None from Idunn';
-  if (certificate.valid) return `Valid until ${certificate.issued?.expiresAt.slice(0, 10)}. Idunn renews it.`;
-  return certificate.ordering ? 'Being ordered…' : 'No valid one yet';
-}
 
 export default function Domains({ status: { target }, version }: TabProps) {
   const [turn, refresh] = useReducer((count: number) => count + 1, 0);
@@ -85,7 +79,7 @@ export default function Domains({ status: { target }, version }: TabProps) {
                 </h3>
                 {button('Remove', () => setDialog(<RemoveDomain {...props} name={name} />))}
               </div>
-              <Facts of={{ 'Redirects to': redirectsTo, DNS: records, Certificate: certificateText(domain) }} />
+              <Facts of={{ 'Redirects to': redirectsTo, DNS: records, Certificate: certificateText(certificate) }} />
               {certificate?.failure && <Refusal refusal={certificate.failure} />}
               {certificate?.failure &&
                 !certificate.ordering &&
@@ -94,6 +88,7 @@ export default function Domains({ status: { target }, version }: TabProps) {
           );
         })}
       </Section>
+      {may && <Wildcards dnsRecord={dnsRecord} onChange={refresh} />}
       <Section title="Password" hint="Keeps a site private: browsers ask for it before they show anything.">
         {password && (
           <p>

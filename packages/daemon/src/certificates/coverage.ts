@@ -1,0 +1,28 @@
+import type { IssuedCertificate, NameRecord } from '@idunn/drivers';
+import { isFromStaging } from './schedule.ts';
+
+/** In this last part of a wildcard's lifetime its renewal has long failed, and each name orders for itself. */
+const LAST_SHARE = 0.1;
+
+/** Whether names can rely on this wildcard certificate. */
+export const isReliable = (wildcard: IssuedCertificate | null, nowMs: number): boolean =>
+  wildcard !== null && wildcard.expiresAtMs - nowMs > LAST_SHARE * (wildcard.expiresAtMs - wildcard.validFromMs);
+
+/**
+ * What a name under a wildcard does. `covered`: it has the wildcard's certificate. `copy`: it should get it. `wait`:
+ * the wildcard's first order is under way. `own`: it keeps or orders a certificate of its own.
+ */
+export function coverageOf(
+  { certificate: wildcard, failure }: Pick<NameRecord, 'certificate' | 'failure'>,
+  stored: IssuedCertificate | null,
+  nowMs: number,
+): 'covered' | 'copy' | 'wait' | 'own' {
+  const own = stored !== null && stored.expiresAtMs > nowMs ? stored : null;
+  if (wildcard === null || wildcard.expiresAtMs <= nowMs) return own === null && failure === null ? 'wait' : 'own';
+  if (failure !== null && !isReliable(wildcard, nowMs)) return 'own';
+  if (own === null) return 'copy';
+  if (own.serial === wildcard.serial) return 'covered';
+  // No client trusts a staging authority, so its wildcard must not replace a real certificate (I7).
+  if (isFromStaging(wildcard) && !isFromStaging(own)) return 'own';
+  return wildcard.expiresAtMs > own.expiresAtMs ? 'copy' : 'own';
+}

@@ -1,0 +1,50 @@
+import type { AnswerHead } from '../http/answer-head.ts';
+import { listOf } from '../http/grammar.ts';
+import type { RequestHead } from '../http/request-head.ts';
+import { LIMITS } from '../limits.ts';
+
+const COMPRESSIBLE_TYPES = [
+  /^text\/(?!event-stream$)/,
+  /^application\/(?:json|xml|wasm|yaml|(?:x-)?javascript|x-ndjson)$/,
+  // The protocols of gRPC and Connect compress each message by themselves.
+  /^(?:application|image)\/(?!grpc|connect\+).+\+(?:json|xml)$/,
+  /^(?:font\/[ot]tf|image\/(?:x-icon|vnd\.microsoft\.icon))$/,
+];
+const NO_TRANSFORM = /^cache-control:[^\r]*\bno-transform\b/im;
+/** These fields describe the exact bytes that the service sent. */
+const FIXES_BYTES = /^(?:content-encoding|content-md5|(?:[\w-]+-)?digest|signature|x-amz-checksum-\w+):/im;
+const ACCEPT_ENCODING = /^accept-encoding:([^\r]*)/gim;
+const VARY = /^vary:([^\r]*)/gim;
+
+const membersOf = (lines: string, field: RegExp): readonly string[] =>
+  [...lines.matchAll(field)].flatMap(([, value = '']) => listOf(value));
+
+/** Whether the client accepts gzip, and does not prefer the plain body (RFC 9110, 12.5.3). */
+export function wantsGzip({ lines, minor }: RequestHead): boolean {
+  // A range counts the plain bytes. HTTP/1.0 could not tell a complete body of unknown length from a broken one.
+  if (minor === 0 || /^range:/im.test(lines) || NO_TRANSFORM.test(lines)) return false;
+  const weights = new Map<string, number>();
+  for (const member of membersOf(lines, ACCEPT_ENCODING)) {
+    const [coding = '', weight = 'q=1'] = member.split(';').map((part) => part.trim());
+    weights.set(coding, Number(weight.slice('q='.length)));
+  }
+  const gzip = weights.get('gzip') ?? weights.get('x-gzip') ?? weights.get('*') ?? 0;
+  return gzip > 0 && gzip >= (weights.get('identity') ?? 0);
+}
+
+/** Whether the router may compress this content for some client (RFC 9110, 7.7). */
+export function isCompressible({ status, type, framing, lines }: AnswerHead): boolean {
+  if (type === null || status === 204 || status === 205) return false;
+  if (status !== 206 && typeof framing === 'number' && framing < LIMITS.compressFromBytes) return false;
+  const mediaType = type.replace(/;.*/s, '').trim().toLowerCase();
+  return COMPRESSIBLE_TYPES.some((one) => one.test(mediaType)) && !FIXES_BYTES.test(lines) && !NO_TRANSFORM.test(lines);
+}
+
+/** Tells caches that the answer depends on `Accept-Encoding` (RFC 9110, 12.5.5). */
+export function withVary(lines: string): string {
+  const names = membersOf(lines, VARY);
+  if (names.includes('accept-encoding') || names.includes('*')) return lines;
+  // Some caches read only one `Vary` line.
+  if (names.length > 0) return lines.replace(/^vary:[^\r]*/im, '$&, Accept-Encoding');
+  return `${lines}Vary: Accept-Encoding\r\n`;
+}

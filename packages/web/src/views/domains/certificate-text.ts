@@ -1,0 +1,12 @@
+import type { CertificateAnswer } from '@idunn/client';
+
+/** No event reports a DNS record or a certificate, so the tab asks again. */
+export const AGAIN_MS = { changing: 1_000, settled: 30_000 };
+
+export function certificateText(certificate: CertificateAnswer | null): string {
+  if (certificate === null) return 'None from Idunn';
+  const { valid, issued, ordering, wildcard } = certificate;
+  if (!valid) return ordering ? 'Being ordered…' : 'No valid one yet';
+  const source = wildcard === undefined ? '' : `, by ${wildcard}`;
+  return `Valid until ${issued?.expiresAt.slice(0, 10)}${source}. ${ordering ? 'Being renewed…' : 'Idunn renews it.'}`;
+}
