@@ -215,10 +215,18 @@ export { hasInternalTerm, shownCode, shownStep } from './internal-terms.ts';
 export { plainChecks } from './plain-checks.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';
 
-/** The catalogue's remedies name no service. `_fleet` is none. */
-export const remedyFor = (subject: string, remedy: string): string =>
-  subject === '_fleet' ? remedy : remedy.replaceAll(/\bSERVICE\b/g, subject);
+/** Fills in the service, which `_fleet` is not. Advice to change its binding gets the command that opens it. */
+export function remedyFor(subject: string, remedy: string): string {
+  if (subject === '_fleet') return remedy;
+  const needsEditor =
+    /\b(?:in|to|of|from|edit) (?:the|its) binding\b(?! of)/.test(remedy) && !/idunn edit/.test(remedy);
+  return (needsEditor ? `${remedy} To open the binding, run idunn edit SERVICE.` : remedy).replaceAll(
+    /\bSERVICE\b/g,
+    subject,
+  );
+}
 
 export { versionNote } from './backup-text.ts';
 export * from './container-text.ts';
+export * from './settings-text.ts';
 export { nameOfActor, withoutIds, withoutLaunchIds } from './without-ids.ts';

@@ -33,7 +33,7 @@ export function productionChecks(
   );
   // A server's data is in the backups of its app.
   const stateful = bindings.filter(({ state, source }) => state !== undefined && source.server === undefined);
-  const fileOf = (target: string): string => `${fleet.root}/bindings/${target}.toml`;
+
   /** A setting counts only while no incident says that it does not work. */
   const unlessFailing = (check: string, prefix: string, detail: string): DoctorCheck => {
     const open = incidents.find(({ code }) => code.startsWith(prefix));
@@ -47,7 +47,7 @@ export function productionChecks(
     const [first] = lacking;
     if (stateful.length === 0) return good(check, 'no service declares data to back up');
     if (first === undefined) return unlessFailing(check, 'backup-', 'scheduled for every service with data');
-    const remedy = `Run idunn backup ${first}, and add backup_schedule = "0 3 * * *" to [state] in ${fileOf(first)}.`;
+    const remedy = `Run idunn backup ${first}, and add backup_schedule = "0 3 * * *" to [state] with idunn edit.`;
     return note(check, `none is scheduled for ${named(lacking)}`, remedy);
   }
 
@@ -65,12 +65,15 @@ export function productionChecks(
   }
 
   function limits(check: string): DoctorCheck {
-    const lacking = bindings.filter((one) => !isStaticBinding(one) && one.limits.memory_bytes === undefined);
+    const lacking = bindings.filter(
+      (one) => !isStaticBinding(one) && !(one.limits.memory_bytes ?? one.compose?.limits),
+    );
     const first = lacking[0]?.target;
     if (first === undefined) return good(check, 'no service lacks one');
     const detail = `none for ${named(lacking.map(({ target }) => target))}: one leak can take all memory`;
+    if (lacking[0]?.compose) return note(check, detail, 'Unless its compose file has limits, set them under Settings.');
     const line = 'a line such as memory_bytes = 536_870_912 (512 MiB)';
-    return note(check, detail, `Add ${line} to [limits] in ${fileOf(first)}, and run idunn up ${first}.`);
+    return note(check, detail, `Add ${line} to [limits] with idunn edit ${first}.`);
   }
 
   const failing = incidents.filter(({ code }) => OF_A_SERVICE.has(code));

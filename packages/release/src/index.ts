@@ -28,6 +28,7 @@ export {
 } from './authorization/store.ts';
 export {
   type WrittenVariable,
+  withoutTable,
   withSetting,
   withTopLevel,
   withVariable,
@@ -192,6 +193,7 @@ export {
 } from './seal/provenance.ts';
 export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
 export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
+export { withServerLogins } from './servers/logins.ts';
 export { buildDirectories } from './service/build-directories.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';

@@ -28,6 +28,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: 'packages/host/src/system/linux.ts', rule: 'write', because: 'makes the directories of the agent' },
   { path: 'packages/host/src/system/windows.ts', rule: 'write', because: 'makes the directories of the agent' },
   { path: 'packages/host/src/system/units.ts', rule: 'write', because: 'writes and removes the unit of the agent' },
+  { path: `${cli}/edge/editor.ts`, rule: 'write', because: 'keeps the text that the user edits' },
   { path: `${cli}/edge/agent-folder.ts`, rule: 'write', because: 'writes the agent’s folder' },
   { path: `${cli}/edge/project-folder.ts`, rule: 'write', because: 'notes the service of a folder' },
   { path: `${release}/adapters/artifact-files.ts`, rule: 'write', because: 'copies the files of artifacts' },

@@ -7,7 +7,7 @@ import { table } from '../render/table.ts';
 type Change = NonNullable<PlanAnswer['difference']>['changes'][number];
 
 /** How a plan differs from the admitted release. A secret shows only its name (F30). */
-export function renderDifference({ difference }: AnyPlanAnswer, style: Style): string[] {
+export function renderDifference({ difference }: Pick<AnyPlanAnswer, 'difference'>, style: Style): string[] {
   if (difference === undefined) return [];
   const { commit, changes, changedSecrets, down } = difference;
   const rows = [

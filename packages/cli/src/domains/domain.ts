@@ -72,18 +72,31 @@ export const changePassword = (environment: Environment, target: string, options
     return refuse(environment, json, { ...saved.refusal, reason, detail: {}, remedy: 'Choose another one.' });
   });
 
+/** Follows the deployment that applies a saved change. */
+export async function followSaved(
+  context: Context,
+  target: string,
+  { transaction, ...up }: NonNullable<RouteChange['deployment']>,
+  options: FollowOptions,
+): Promise<number> {
+  const taken = { request: { kind: 'up', target, ...up }, target, transaction } as const;
+  const exit = exitOfOutcome(await followTransaction(context, taken, options));
+  if (exit !== EXIT.done && exit !== EXIT.going) {
+    printLines(context.environment.err, [
+      `The change is saved, but not live. The next up of ${target} tries it again.`,
+    ]);
+  }
+  return exit;
+}
+
 /** Prints the change, follows its deployment, and waits for the certificates if it adds a name. */
 async function follow(context: Context, saved: Answer<RouteChange>, options: FollowOptions): Promise<number> {
   const { environment, style, json } = context;
   const shown = await show(context, Promise.resolve(saved), (change) => renderRouteChange(change, style));
   if (!saved.ok || saved.value.deployment === null) return shown;
-  const [{ target, dns }, { transaction, ...up }] = [saved.value, saved.value.deployment];
+  const { target, dns } = saved.value;
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
-  const taken = { request: { kind: 'up', target, ...up }, target, transaction } as const;
-  const exit = exitOfOutcome(await followTransaction(context, taken, options));
-  if (exit !== EXIT.done && exit !== EXIT.going) {
-    printLines(environment.err, [`The change is saved, but not live. The next up of ${target} tries it again.`]);
-  }
+  const exit = await followSaved(context, target, saved.value.deployment, options);
   if (exit !== EXIT.done) return exit;
   const certified = dns.length === 0 ? exit : await awaitCertificates(context, target, untilMs);
   if (!json) await printUrls(context, [target]);

@@ -2,6 +2,7 @@
 import { readFile, realpath, writeFile } from 'node:fs/promises';
 import { dirname, sep } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
+import { recoveryKeyText } from '@idunn/client/words';
 import { shellLine } from '@idunn/install/shell';
 import { decline } from '@idunn/install/system';
 import { decodeText, syncToDisk } from '@idunn/kernel';
@@ -47,14 +48,10 @@ export async function readKeyFile(file: string): Promise<Answer<AgeKeys>> {
 export async function makeKeyFile(file: string, bucket: string): Promise<Answer<AgeKeys>> {
   if (file.includes('AGE-SECRET-KEY-')) return decline('offsite-key-unusable', '--key takes a file, not the key.');
   const key = await generateX25519Identity();
-  const lines = [
-    '# Opens the off-site backups of Idunn. On a new machine:',
-    `#   ${shellLine(['idunn', 'offsite', 'restore', bucket, '--key', 'THIS-FILE'])}`,
-    `# public key: ${await identityToRecipient(key)}`,
-    key,
-  ];
+  const restore = shellLine(['idunn', 'offsite', 'restore', bucket, '--key', 'THIS-FILE']);
+  const text = recoveryKeyText(restore, await identityToRecipient(key), key);
   try {
-    await writeFile(file, `${lines.join('\n')}\n`, { flag: 'wx', mode: 0o600, flush: true });
+    await writeFile(file, text, { flag: 'wx', mode: 0o600, flush: true });
     await syncToDisk(dirname(file));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -9,6 +9,7 @@ import { artifactOption } from '../deploy/artifact-option.ts';
 import { domainCommands } from '../domains/program.ts';
 import { downCommands } from '../down/program.ts';
 import type { Environment } from '../edge/environment.ts';
+import { editCommand } from '../edit/program.ts';
 import { graphCommand } from '../graph/program.ts';
 import { firstUpOptions, imageOptions } from '../init/image-options.ts';
 import { initCommands } from '../init/program.ts';
@@ -351,6 +352,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   domainCommands(idunn, environment, finish);
   previewCommands(idunn, environment, finish);
   maintenanceCommands(idunn, environment, finish);
+  editCommand(idunn, environment, finish);
   webhookCommand(idunn, environment, finish);
   secretCommands(idunn, environment, finish);
   addCommand(idunn, environment, finish);

@@ -9,7 +9,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['up', 'plan', 'rollback', 'release list', 'restart', 'down', 'remove', 'takeover', 'cancel', 'expire'],
     ['status', 'history', 'logs', 'inspect', 'verify', 'incidents', 'exec', 'job list', 'job run', 'backup', 'restore'],
     ['secret set', 'secret import', 'secret list', 'secret rotate', 'secret remove', 'secret keygen'],
-    ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook'],
+    ['env set', 'env unset', 'env list', 'maintenance on', 'maintenance off', 'webhook', 'edit'],
     ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],

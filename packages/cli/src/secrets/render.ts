@@ -20,7 +20,7 @@ export function credentialOf(secret: Granted): string {
 export const renderDeployKey = ({ target, name, publicKey, bound }: DeployKey): string[] => [
   `Stored the private half as ${name} of ${target}. Add the public half to the repository as a read-only deploy key:`,
   publicKey,
-  ...(bound ? [] : [`Then add to [source] of the binding: deploy_key = { secret = "${name}" }`]),
+  ...(bound ? [] : [`Then run idunn edit, and add to [source] of the binding: deploy_key = { secret = "${name}" }`]),
 ];
 
 export function renderSecrets({ secrets }: SecretList, style: Style): string[] {

@@ -61,6 +61,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'person.removed': 'Removed {name}',
   'dashboard.domain-set': 'Put the dashboard on {name}',
   'dashboard.domain-removed': 'Took the dashboard off {name}',
+  'settings.changed': 'Changed the settings: {name}',
+  'offsite.set': 'Set the bucket for off-site backups to {name}',
   'domain.added': 'Added the domain {name}',
   'domain.removed': 'Removed the domain {name}',
   'password.set': 'Put a password in front of the service',

@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
 import { backupsAfter, withBackupPath } from '../backups/own-backup.ts';
+import { initFromPage } from '../offsite/from-page.ts';
 import { NOT_CONFIGURED } from '../offsite/settings.ts';
 import type { ApiParts } from './deps.ts';
 import { hiddenUntilMs } from './history.ts';
+import { isSession } from './requester.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
 /** A backup moves neither lease nor route, so it is not a transaction. It is aborted if its client disconnects. */
@@ -41,7 +43,12 @@ export function backupRoutes(
     backupsAfter(parts, target, await hiddenUntilMs(parts, request, target)),
   );
   serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
-  serve('initOffsite', {}, async ({ body }) => offsite?.init(body) ?? NOT_CONFIGURED);
+  serve('initOffsite', {}, async ({ body, request, by }) => {
+    if (offsite === undefined) return NOT_CONFIGURED;
+    return isSession(request)
+      ? initFromPage(parts.domains.context, offsite, { body, request, by })
+      : offsite.init(body);
+  });
   serve('importService', {}, async ({ body, by }) => offsite?.importService(body, await by()) ?? NOT_CONFIGURED);
   serve('backUpOffsite', {}, async ({ by, signal }) => offsite?.backUp(await by(), signal) ?? NOT_CONFIGURED);
 }

@@ -216,7 +216,7 @@ export interface ApiParts {
   };
   readonly sleep: SleepParts;
   readonly tags?: Pick<TagFollower, 'statusOf'>;
-  readonly polling?: Pick<Poller, 'statusOf'>;
+  readonly polling?: Pick<Poller, 'statusOf' | 'look'>;
   readonly forge?: Forge;
   previews?(): Promise<Previews>;
   readonly moves?: MoveParts;

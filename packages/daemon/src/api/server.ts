@@ -18,6 +18,7 @@ import { projectBindingRoutes } from '../project-binding/routes.ts';
 import { packagesRoute } from '../registry/route.ts';
 import { routeSettingsRoutes } from '../routes/api.ts';
 import { databaseRoutes } from '../servers/database-routes.ts';
+import { settingsRoutes } from '../settings/routes.ts';
 import { stagingRoute } from '../staging/route.ts';
 import { tryRoute } from '../try/route.ts';
 import { variablesRoutes } from '../variables/routes.ts';
@@ -226,6 +227,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   variablesRoutes(server, parts, knowsAtHome);
   projectBindingRoutes(server, parts, knowsAtHome);
   domainRoutes(server, parts, knowsAtHome);
+  settingsRoutes(server, parts, knowsAtHome);
   previewRoutes(server, parts, knowsAtHome);
   moveRoutes(server, parts, knows);
   stagingRoute(server, parts, knows);

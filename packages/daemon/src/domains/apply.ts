@@ -23,13 +23,19 @@ export interface RouteEdit {
   readonly by: Requester;
 }
 
+/** A binding's file as it was read. Its text need not be valid. */
+export interface SavedBinding {
+  readonly binding: { readonly target: string };
+  readonly document: { readonly file: string; readonly text: string };
+}
+
 export const othersThan = ({ context }: Pick<DomainDeps, 'context'>, target: string): readonly BindingDocument[] =>
   [...context.fleet.last.fleet.bindings.values()].filter(({ binding }) => binding.target !== target);
 
 /** Parses a new text of a binding. A conflict in a saved file could invalidate another service's binding instead. */
 export function parseEdited(
   deps: Pick<DomainDeps, 'context'>,
-  bound: BindingDocument,
+  bound: SavedBinding,
   text: string,
 ): Outcome<BindingDocument> {
   const parsed = parseBinding(text, bound.document.file);
@@ -45,7 +51,7 @@ export function parseEdited(
  */
 export async function applyEdit(
   deps: DomainDeps,
-  bound: BindingDocument,
+  bound: SavedBinding,
   { text, history, deploys, by }: RouteEdit,
 ): Promise<Outcome<RouteChange['deployment']>> {
   const { store, machine, fleet } = deps.context;
@@ -63,7 +69,10 @@ export async function applyEdit(
   const atMs = machine.clock.wallMs();
   const written = await rewriteBinding(bound, text);
   if (!written.ok) return written;
-  const deployed = deploys && plan ? await deploy(deps, { target, ref: pinnedRef(plan), ...by }, generation) : ok(null);
+  // Some faults, such as an unknown tenant, show only when the whole fleet is read.
+  const reading = await fleet.readFor(target);
+  const up = deploys && plan && { target, ref: pinnedRef(plan), ...by };
+  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation) : ok(null);
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
   await fleet.read(target);
   if (isUndone) return refused({ ...deployed.refusal, reason: `Nothing was changed. ${deployed.refusal.reason}` });

@@ -32,9 +32,9 @@ async function readRouted(
   await deps.context.fleet.read();
   const bound = await readBound(deps, target);
   if (!bound.ok) return bound;
-  const { binding, document } = bound.value;
+  const { binding } = bound.value;
   if (binding.route ? binding.route.protocol !== 'http' : feature === 'password' || !isStaticBinding(binding)) {
-    const remedy = `If it is a web app, give it a [route] with protocol = "http" in ${document.file}.`;
+    const remedy = `If it is a web app, give it a [route] with protocol = "http": idunn edit ${target}`;
     return unable(`Idunn routes no HTTP requests to ${target}.`, remedy);
   }
   const cell = feature && refusedCell(feature, placesOfBinding(binding));
@@ -84,7 +84,7 @@ export async function changeDomains(
   if (domains.size === 0 && isClusterBinding(binding) && binding.route?.prefixes !== undefined) {
     return unable(
       `The ingress would serve ${target} under every name.`,
-      `Take prefixes out of ${document.file} first.`,
+      `Take prefixes out first, with idunn edit ${target}.`,
     );
   }
   const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;

@@ -142,6 +142,18 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   // These strict bodies hold only names, flags and a login. Both decide who reaches a service.
   'POST /v1/targets/:target/domains': 'operate',
   'POST /v1/targets/:target/password': 'operate',
+  // No session gets or sends the text of a binding. `settings/sections.ts` locks what would reach the machine.
+  'GET /v1/targets/:target/settings': 'operate',
+  'POST /v1/targets/:target/settings': only(
+    'digest dryRun repository deployOnPush previews agreeToTerms limits healthPath backups compress reason',
+  ),
+  'POST /v1/targets/:target/webhook': only('rotate'),
+  'POST /v1/targets/:target/delete': only('deleteState reason'),
+  // A session brings the bucket's key itself, and cannot use a file or the role of the machine.
+  'POST /v1/offsite': only('bucket credentials recipients', ({ body }) =>
+    Object.keys(body['credentials'] ?? {}).join() === 'text' ? 'operate' : null,
+  ),
+  'POST /v1/offsite/backups': only('reason'),
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
   // A compose file may hold passwords. Neither call gives or uses a grant that reaches the machine.

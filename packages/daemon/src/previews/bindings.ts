@@ -57,7 +57,7 @@ export interface GeneratedBinding {
 export type BindingCopy = Omit<GeneratedBinding, 'member' | 'bound'> & { readonly table: Table };
 
 const HEADER = '# Idunn writes this file at each push, and deletes it with its preview. Change [previews] of';
-const SAME = 'schema tools capabilities network interpreter operator_slot deadlines continuity rollout';
+const SAME = 'schema tools capabilities network interpreter operator_slot deadlines continuity rollout health';
 const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
   outside_links colliding_names`;
 const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';

@@ -23,12 +23,7 @@ export async function productionOf({ context }: PreviewDeps, service: string): P
   if (!reading.ok) return reading;
   const app = reading.value.fleet.bindings.get(service);
   if (app?.binding.previews !== undefined) return { ok: true, value: { app, settings: app.binding.previews } };
-  if (app?.binding.compose !== undefined) {
-    const instead = 'To run a branch beside it, deploy that under another name: idunn up NAME --ref BRANCH';
-    const reason = `${service} is a Compose project, and those have no previews yet.`;
-    return refused(refusal('previews-not-allowed', reason, { remedy: instead }));
-  }
-  const remedy = `Add a line [previews] and a line domain = "YOUR-DOMAIN" to ${app?.document.file ?? 'its binding'}.`;
+  const remedy = `Turn them on under Settings, or run idunn edit ${service} and add [previews] with a domain.`;
   return refused(refusal('previews-not-allowed', `The binding of ${service} allows no previews.`, { remedy }));
 }
 

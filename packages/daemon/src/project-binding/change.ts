@@ -38,7 +38,7 @@ export async function changeProject(
   if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
   const { binding, document } = bound;
   if (binding.compose === undefined) {
-    const remedy = `Leave out the options that are for a project, and edit ${document.file} instead.`;
+    const remedy = `Leave out the options that are for a project, and run idunn edit ${target} instead.`;
     return refused(refusal('request-invalid', `${target} is not a Compose project.`, { remedy }));
   }
   const machine = projectMachine({ context, drivers }, target, binding.node);

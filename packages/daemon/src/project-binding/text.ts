@@ -14,7 +14,7 @@ export function draftText(target: string, request: DraftProjectRequest, stateRoo
     `target = ${quoted(target)}`,
     ...(request.machine === undefined ? [] : [`node = ${quoted(request.machine)}`]),
     '',
-    '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and poll.',
+    '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and deploy_on_push.',
     '[source]',
     'push = true',
     `minimum_revision = ${quoted(commit)}`,
@@ -40,6 +40,7 @@ const PROTECTIONS = [
 ] as const;
 /** Only for a declared health path. An error on `/` is no reason to restart the databases. */
 const RESTART_IF_HUNG = ['continuity', 'failed_after_ms', '60_000'] as const;
+export const HUNG_AFTER_MS = 60_000;
 
 type Setting = readonly [table: string, key: string, value: string | null];
 

@@ -123,7 +123,7 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
     withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
     withheld && `These stay with production: ${withheld}.`,
     app.binding.source.poll !== undefined && isFromGit(app.binding.source)
-      ? `Production still deploys each new commit. To deploy only by promotion, delete poll from ${app.document.file}.`
+      ? 'Production still deploys each new commit. To end that, delete poll and deploy_on_push with idunn edit.'
       : '',
     app.binding.route?.password ? 'Visitors need the same password as in production.' : '',
   ].filter(Boolean);

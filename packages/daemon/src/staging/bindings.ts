@@ -79,9 +79,11 @@ function adapted(
     preview_of: undefined,
     staging_of: member.from ?? app,
     node,
-    source: extended('source', 'push push_max_bytes poll'),
+    source: extended('source', 'push push_max_bytes poll deploy_on_push'),
     runner,
-    compose: extended('compose', '', { grants: binding.compose?.grants.filter((one) => HARMLESS_GRANT.test(one)) }),
+    compose: extended('compose', 'limits', {
+      grants: binding.compose?.grants.filter((one) => HARMLESS_GRANT.test(one)),
+    }),
     route: extended('route', '', { internal: undefined }),
     ...(!isStaticBinding(binding) && ofProcess),
   };

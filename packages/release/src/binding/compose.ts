@@ -1,8 +1,9 @@
 import { SERVER_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 import { environmentName, relativePath, secretName } from '../configuration/fields.ts';
-import { list } from '../configuration/limits.ts';
+import { list, MEBIBYTE } from '../configuration/limits.ts';
 import { dailySchedule } from '../schedule/schedule.ts';
+import { cpuMillis } from './build-tables.ts';
 
 const GRANT_LIMIT = 512;
 const VARIABLE_LIMIT = 1_024;
@@ -25,6 +26,14 @@ const server = z.strictObject({
   variables: z.record(environmentName, z.enum(['url', 'host', 'port', 'user', 'password', 'database'])),
 });
 
+const containerLimits = z.strictObject({
+  memory_bytes: z
+    .int()
+    .min(6 * MEBIBYTE, 'at least 6 MiB, which Docker requires')
+    .optional(),
+  cpu_millis: cpuMillis.optional(),
+});
+
 /** `[compose]`: the service is a Compose project, and its repository needs no recipe. */
 export const composeTable = z.strictObject({
   /** Defaults to the files that Compose would take in each commit. */
@@ -41,6 +50,7 @@ export const composeTable = z.strictObject({
     .string()
     .regex(/^\/[\u0021-\u007e]{0,1023}$/, 'a path that begins with a slash, in printable ASCII')
     .optional(),
+  limits: z.record(composeName, containerLimits).optional(),
   grants: z
     .array(z.string().regex(/^[a-z][a-z-]*(?::\P{Cc}{1,4096})?$/u, 'a grant such as "root" or "port:0.0.0.0:25"'))
     .max(GRANT_LIMIT)

@@ -41,6 +41,14 @@ export function withSetting(text: string, section: string, name: string, value: 
   return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
 }
 
+/** Removes a top-level table with all that is in it. Comments stay. */
+export function withoutTable(text: string, section: string): string {
+  const { pairs, tables } = partsOf(text);
+  const pair = pairs.find(({ path }) => path[0] === section);
+  const node = pair?.node ?? tables.findLast(({ resolvedKey }) => resolvedKey[0] === section);
+  return node === undefined ? text.replace(/\n+$/, '\n') : withoutTable(withoutLine(text, node.range), section);
+}
+
 /** Sets a key that belongs to no table. The text must have such a key already, as `schema`. */
 export function withTopLevel(text: string, name: string, value: string): string {
   const pairs = partsOf(text).pairs.filter(({ node }) => node.parent.type === 'TOMLTopLevelTable');

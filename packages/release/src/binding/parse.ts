@@ -5,7 +5,7 @@ import { parseSections } from '../configuration/sections.ts';
 import { checkCompose, withProjectDefaults } from '../project/binding.ts';
 import { checkBinding } from './checks.ts';
 import { checkForge } from './forge.ts';
-import { checkPoll } from './poll.ts';
+import { checkPoll, withPushPolling } from './poll.ts';
 import { type Binding, bindingShape } from './schema.ts';
 import { withServerGrants } from './server.ts';
 
@@ -30,6 +30,6 @@ export function parseBinding(source: string | Uint8Array, file: string): Outcome
     ...checkPoll(document, sections),
   ];
   if (all.length > 0) return refusedFaults(all);
-  const binding = withProjectDefaults(withServerGrants(sections as Binding, document), document);
+  const binding = withProjectDefaults(withServerGrants(withPushPolling(sections as Binding), document), document);
   return ok({ binding, document, digest: digestBytes(source) });
 }

@@ -54,6 +54,8 @@ const source = z.strictObject({
    * How often to poll the origin for a new commit of `ref`, which is then deployed. If omitted, there is no polling.
    */
   poll: span('1s', '1d').optional(),
+  /** Deploys each new commit of `ref`, and needs no `poll`. */
+  deploy_on_push: z.boolean().optional(),
   /** Whether commits may be pushed from a clone. */
   push: z.boolean().optional(),
   /** The limit for all pushed commits of the target together. */
@@ -264,6 +266,8 @@ export const bindingShape = {
   ...graphShape,
   endpoint: endpoint.optional(),
   route: route.optional(),
+  /** Replaces the recipe's health check. */
+  health: z.strictObject({ path: composeTable.shape.health }).optional(),
   signer: z.strictObject({ public_key: publicKey }).optional(),
   trust: z.strictObject({ anchors: absolutePath }).optional(),
   limits: limits.default(limits.parse({})),

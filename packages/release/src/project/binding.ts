@@ -74,6 +74,7 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
       .filter(([, value]) => slotsOfVariable(value).length > 0)
       .map(([name]) => fault(['environment', name], 'a project has no slots; to keep the braces, use { text = "…" }')),
   ];
+  if (isWritten(document, ['health'])) faults.push(fault(['health'], 'a project has its path in compose.health'));
   if (!isWritten(document, ['state']))
     faults.push(fault(['state'], 'a project needs a root for its volumes', 'missing-field'));
   if (compose.dockerfile !== undefined && (compose.files !== undefined || compose.profiles.length > 0))

@@ -23,7 +23,7 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
     ...plan,
     ...build,
     ...(binding.preview_of !== undefined && { runners: confinedProject(build.runners, plan.launch, binding) }),
-    launch: { ...plan.launch, manager: outline.contract },
+    launch: { ...plan.launch, manager: withBoundLimits(outline.contract, binding) },
     // Unless the binding names a path, any answer shows that the route serves.
     health: { ...health, path: binding.compose?.health === undefined ? null : health.path },
     state: {
@@ -37,6 +37,22 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
     },
   };
 }
+
+/** The outline of an earlier plan has that plan's limits. */
+function withBoundLimits({ limits: _, ...contract }: ProjectContract, { compose }: Binding): ProjectContract {
+  const limits = Object.entries(compose?.limits ?? {})
+    .filter(([name]) => contract.services.some((service) => service.name === name))
+    .map(
+      ([name, own]) => [name, { memoryBytes: own.memory_bytes ?? null, cpuMillis: own.cpu_millis ?? null }] as const,
+    );
+  return limits.length === 0 ? contract : { ...contract, limits: Object.fromEntries(limits) };
+}
+
+/** A commit may drop a service, so a limit without its service only gets a warning. */
+export const idleLimitWarnings = ({ compose }: Binding, { contract }: ProjectOutline): string[] =>
+  Object.keys(compose?.limits ?? {})
+    .filter((name) => !contract.services.some((service) => service.name === name))
+    .map((name) => `compose.limits names ${name}, but the project has no such service.`);
 
 /** The outline that an earlier plan holds, for a check that cannot ask Compose. */
 export function outlineIn(plan: AnyPlan): ProjectOutline | undefined {

@@ -6,6 +6,7 @@ import { isFault, parseDocument } from '../configuration/document.ts';
 import { refusedFaults } from '../configuration/fault.ts';
 import { parseSections } from '../configuration/sections.ts';
 import { PROJECT_ARTIFACTS, PROJECT_STORE } from '../model/project.ts';
+import { withHealthPath } from '../plan/health-path.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 import { type Recipe, recipeShape } from '../recipe/schema.ts';
 
@@ -16,7 +17,10 @@ const statusesBelow = (end: number): number[] => Array.from({ length: end - 200 
 
 /** The recipe under which a binding is planned. A project has no recipe file, so `bytes` is empty for it. */
 export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Outcome<RecipeDocument> {
-  if (binding.compose === undefined) return parseRecipe(bytes, file);
+  if (binding.compose === undefined) {
+    const parsed = parseRecipe(bytes, file);
+    return parsed.ok ? withHealthPath(parsed.value, binding) : parsed;
+  }
   const document = parseDocument(stringify(requestsOf(binding, binding.compose)), file);
   if (isFault(document)) return refusedFaults([document]);
   // The limits on a recipe's lists are for what a repository asks. These lists are the operator's own.

@@ -20,6 +20,7 @@ import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService }
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import type { ToolProvider } from '../ports/tool-port.ts';
 import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
+import { idleLimitWarnings } from '../project/plan.ts';
 import { createProjectReader, notTried } from '../project/reader.ts';
 import { recipeFor } from '../project/recipe.ts';
 import { withCredentials } from '../source/access.ts';
@@ -150,6 +151,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const warnings = [
       ...(resolved.value.warnings ?? []),
       ...(read?.value.warnings ?? []),
+      ...(read ? idleLimitWarnings(bound.binding, read.value) : []),
       ...inputWarnings(bound.binding, chosen.value),
       ...toolWarnings(chosen.value.tools ?? []),
       ...versionWarnings({

@@ -52,6 +52,10 @@ export const compose = z.object({
   /** The container behind the service's route. With `port: null`, the image or the running container tells it. */
   website: z.object({ service: z.string(), port: z.int().nullable() }).nullable(),
   services: z.array(projectService),
+  /** By service: the binding's limits, which replace those of the compose file. */
+  limits: z.exactOptional(
+    z.record(z.string(), z.object({ memoryBytes: z.int().nullable(), cpuMillis: z.int().nullable() })),
+  ),
   /** For each tag that an update or a restore has set, the `REPOSITORY@DIGEST` that takes its place. */
   pinnedImages: z.exactOptional(z.record(z.string(), z.string())),
   /** The tags that were pinned under this commit. Only their pins count against `pull_policy: always`. */

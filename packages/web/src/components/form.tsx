@@ -90,6 +90,9 @@ interface FormDialogProps<T> {
   readonly disabled?: boolean;
   /** The operation id stays the same after a lost answer, so sending again never runs anything twice. */
   readonly send: (fields: FormData, operationId: string) => Promise<Answer<T>>;
+  /** This request only leads to the dialog's next step, so the dialog stays open. */
+  readonly hasNextStep?: boolean;
+  readonly onBack?: (() => void) | undefined;
   readonly onDone?: (value: T) => void;
   readonly onClose: () => void;
   readonly children?: ReactNode;
@@ -113,6 +116,7 @@ export function FormDialog<T>(props: FormDialogProps<T>) {
     event.preventDefault();
     const fields = new FormData(event.currentTarget);
     const answer = await submit(() => props.send(fields, operationId));
+    if (answer.ok && props.hasNextStep) return;
     if (answer.ok) {
       dialog.current?.close();
       props.onDone?.(answer.value);
@@ -132,6 +136,11 @@ export function FormDialog<T>(props: FormDialogProps<T>) {
         {command && <SameCommand words={command} />}
         {refusal && <Refusal refusal={refusal} />}
         <div className="row answers">
+          {props.onBack && (
+            <button type="button" onClick={props.onBack}>
+              Back
+            </button>
+          )}
           <button type="button" onClick={() => dialog.current?.close()}>
             Close
           </button>

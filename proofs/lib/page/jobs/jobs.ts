@@ -45,6 +45,7 @@ export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJo
   home: () => import('./home.ts'),
   people: () => import('./people.ts'),
   settings: () => import('./settings.ts'),
+  configure: () => import('./configure.ts'),
   data: () => import('./data.ts'),
   new: () => import('./new.ts'),
 };

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Clock, digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import {
   type Gitlink,
@@ -105,6 +105,8 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
 
   const knownDirectories = new Map<string, KnownDirectories>();
+  /** All looks share one cache, so they take turns. */
+  const looks = new Turns();
   let lookedAt: string | null = null;
   const descent = new Descent();
   let last: { readonly asked: string; readonly trusting: string; readonly opened: Opened } | null = null;
@@ -367,13 +369,15 @@ export function createGitSource(options: GitSourceOptions): GitSource {
         return ok(exit === 0 ? stdout : null);
       }),
     look: (asked, use, signal) =>
-      opened({ origin: asked.origin }, signal, async ({ git, directoryOf }) => {
-        // No target has this name.
-        const directory = directoryOf('_look');
-        if (lookedAt !== asked.origin) await removeTree(directory);
-        lookedAt = asked.origin;
-        return lookAt(git, { ...asked, directory, ssh: options.privateOrigins?.ssh }, use, signal);
-      }),
+      looks.take('look', () =>
+        opened({ origin: asked.origin }, signal, async ({ git, directoryOf }) => {
+          // No target has this name.
+          const directory = directoryOf('_look');
+          if (lookedAt !== asked.origin) await removeTree(directory);
+          lookedAt = asked.origin;
+          return lookAt(git, { ...asked, directory, ssh: options.privateOrigins?.ssh }, use, signal);
+        }),
+      ),
     ...pushes.port,
     addHistory: (target, facts, { stage: stageName, repositories }, signal) =>
       opened({ origin: facts.origin, target }, signal, (now) =>

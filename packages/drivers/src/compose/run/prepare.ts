@@ -1,10 +1,12 @@
+import { availableParallelism } from 'node:os';
 import { type Digest, digestJson, ok, refusal, refused } from '@idunn/kernel';
-import { PROJECT_ARTIFACTS } from '@idunn/release';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import { ensureImages } from '../images/sealed.ts';
 import type { PrepareProject } from '../ports.ts';
 import { confinePreview } from '../preview/confine.ts';
 import { loadProject } from '../read/load.ts';
 import { withDigests } from './digests.ts';
+import { withLimits } from './limits.ts';
 import { mountsInData } from './mounts.ts';
 import { rewriteModel } from './rewrite.ts';
 import { below } from './storage.ts';
@@ -43,7 +45,8 @@ export const prepareProject: PrepareProject = async (context, release, placement
     if (inTree !== null) contents.set(path, digestJson([...(await trackedAt(tree, inTree))]));
   }
   const contentAt = (path: string): Digest | null => contents.get(below(placement.data, path) ?? '') ?? null;
-  const confined = launch.isolated ? await confinePreview(context, launch, rewritten) : ok(rewritten);
+  const limited = withLimits(rewritten, projectOf(launch)?.limits, availableParallelism());
+  const confined = launch.isolated ? await confinePreview(context, launch, limited) : ok(limited);
   if (!confined.ok) return confined;
   const model = withDigests(confined.value, { variables, contentAt });
   const { release: digest } = release;

@@ -40,7 +40,7 @@ export const configurationErrors = entries({
   }),
   'not-admitted': userFinal({
     reason: 'The recipe asks for something that the binding does not allow.',
-    remedy: 'Add it to the binding on the server, or remove it from the recipe.',
+    remedy: 'Add it to the binding with idunn edit SERVICE, or remove it from the recipe.',
   }),
   'not-requested': userFinal({
     reason: 'The binding sets up data, a port or a route that the recipe does not declare.',

@@ -144,9 +144,7 @@ function BackupList(props: TabProps) {
           </Empty>
         )}
         {newest && !listed.value.hasOffsite && (
-          <p className="muted">
-            To keep encrypted copies off this server, run <code>idunn offsite init</code>.
-          </p>
+          <p className="muted">To keep encrypted copies off this server, an admin sets up a bucket under Settings.</p>
         )}
       </Section>
       {own.length > 0 && (

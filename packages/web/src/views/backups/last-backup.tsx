@@ -46,7 +46,7 @@ export function LastBackup({ status, version }: TabProps) {
   return <BackupFacts status={owner} version={version} />;
 }
 
-const Loss = ({ kind, since, reason }: PossibleLoss) =>
+export const Loss = ({ kind, since, reason }: PossibleLoss) =>
   since === null ? (
     <>
       <Tag tone="warn">{kind}</Tag> {reason}

@@ -2,7 +2,7 @@ import type { Answer, ServiceWishes } from '@idunn/client';
 import { listIn, nameIn, textIn } from '../../components/typed.ts';
 
 /** Reads what people paste: a clone or pull command, an address without its scheme, or the page of a branch. */
-function sourceOf(typed: string, isImage: boolean): Pick<ServiceWishes, 'origin' | 'branch'> {
+export function sourceOf(typed: string, isImage: boolean): Pick<ServiceWishes, 'origin' | 'branch'> {
   const text = typed.trim().replace(/^(?:git clone|docker pull|podman pull)\s+/, '');
   if (isImage) return { origin: text.replace(/^https:\/\/(?:hub\.docker\.com\/[r_]\/)?/, '') };
   const origin = /^[\w-]+(?:\.[\w-]+)+\//.test(text) ? `https://${text}` : text;

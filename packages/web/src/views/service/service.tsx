@@ -20,6 +20,7 @@ const TABS = [
   { name: 'domains', title: 'Domains & password', View: lazy(() => import('../domains/domains.tsx')) },
   { name: 'backups', title: 'Backups', View: lazy(() => import('../backups/backups.tsx')) },
   { name: 'previews', title: 'Previews', View: lazy(() => import('../previews/previews.tsx')) },
+  { name: 'settings', title: 'Settings', View: lazy(() => import('../settings/settings.tsx')) },
   { name: 'details', title: 'Details', View: lazy(() => import('./details.tsx')) },
 ] as const;
 
@@ -54,6 +55,7 @@ function emptyTabs(status: TargetStatus, mayChange: boolean, isOperator: boolean
     variables: site !== null || !mayChange || previewOf !== undefined,
     domains:
       previewOf !== undefined || (admitted !== null && (status.route === null || url?.startsWith('tcp') === true)),
+    settings: !isOperator || previewOf !== undefined,
     previews: status.allowsPreviews !== true || !mayChange,
     backups: site !== null || (status.health === 'healthy' && !hasData),
   };

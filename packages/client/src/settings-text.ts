@@ -1,0 +1,27 @@
+// What the command line and the tab "Settings" both print or read.
+import type { Webhook } from '@idunn/schemas';
+
+const ON_GITEA = 'On Forgejo or Gitea: Settings > Webhooks > Add webhook. As custom events, choose Push and Delete.';
+const PLACES = {
+  github: 'On GitHub: Settings > Webhooks > Add webhook. The push event is enough.',
+  gitlab: 'On GitLab: Settings > Webhooks > Add new webhook. Paste the secret as the token, and tick Push events.',
+  forgejo: ON_GITEA,
+  gitea: ON_GITEA,
+} as const;
+
+/** Where to paste a webhook. An unknown forge gets every sentence. */
+export const webhookPlaces = (forge: Webhook['forge']): string[] =>
+  forge === null ? [...new Set(Object.values(PLACES))] : [PLACES[forge]];
+
+export const isPublicHook = (url: string | null): boolean =>
+  url !== null && !/^https?:\/\/(?:127\.|localhost[:/]|\[::1\])/.test(url);
+
+/** A key file in the format of `age-keygen`, with the command that restores from it. */
+export const recoveryKeyText = (restore: string, recipient: string, key: string): string =>
+  `# Opens the off-site backups of Idunn. On a new machine:\n#   ${restore}\n# public key: ${recipient}\n${key}\n`;
+
+/** Splits a typed command at spaces outside quotes. A backslash escapes only a space or a quote, as paths have them. */
+export const splitWords = (line: string): string[] =>
+  (line.match(/(?:\\[ '"]|"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
+    word.replaceAll(/\\([ '"])|"([^"]*)"|'([^']*)'/g, '$1$2$3'),
+  );

@@ -1,0 +1,97 @@
+import type { Requester } from '@idunn/authority';
+import type { ChangeSettingsRequest, SettingsSection } from '@idunn/client';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Binding, type BindingDocument, faultsOf } from '@idunn/release';
+import { parseEdited } from '../domains/apply.ts';
+import { readBound, readLive } from '../domains/list.ts';
+import { notesFor } from './notes.ts';
+import { preparePreviews } from './previews.ts';
+import { withRepository } from './repository.ts';
+import {
+  changedKeys,
+  notRunning,
+  planEdit,
+  type ReviewedEdit,
+  refusedIfStale,
+  type SettingsDeps,
+  saveEdit,
+} from './save.ts';
+import { lockedSections, sectionsOf } from './sections.ts';
+import { editedText } from './text.ts';
+
+/** Applies a form of the page, or with `dryRun` says what it would do. */
+export async function changeSettings(
+  deps: SettingsDeps,
+  target: string,
+  request: ChangeSettingsRequest,
+  by: Requester,
+): Promise<Outcome<ReviewedEdit>> {
+  const { fleet, machine, secrets } = deps.context;
+  await fleet.read();
+  const read = await readBound(deps, target);
+  if (!read.ok) return read;
+  const bound = read.value;
+  const barred = refusedIfStale(bound, request.digest) ?? refusedSection(bound.binding, request, machine.account.root);
+  if (barred !== null) return barred;
+  const written = editedText(bound, request);
+  const connected = request.repository && (await withRepository(deps, bound.binding, written, request.repository));
+  if (connected?.ok === false) return connected;
+  const edited = parseEdited(deps, bound, connected?.value.text ?? written);
+  if (!edited.ok) return refused(withoutPlaces(edited.refusal));
+  const { binding, document } = edited.value;
+  const planned = await planIfNeeded(deps, edited.value, request);
+  if (!planned.ok) return refused(withoutPlaces(planned.refusal));
+  const dns = await preparePreviews(deps, bound.binding, binding, request);
+  if (!dns.ok) return dns;
+  const after = { ...fleet.last.fleet, bindings: new Map([...fleet.last.fleet.bindings, [target, edited.value]]) };
+  const effects = notesFor(request, binding, after, machine.clock.wallMs());
+  const review: ReviewedEdit = {
+    schema: 'idunn.settings-change/v1',
+    target,
+    changes: changedKeys(bound.document.value, document.value),
+    ...planned.value,
+    notes: [...(connected ? [connected.value.note] : []), ...effects, ...dns.value, ...planned.value.notes],
+    deployment: null,
+  };
+  if (request.dryRun === true) return ok(review);
+  // The credential comes first, so that no binding names a secret that is not there.
+  for (const [name, value] of Object.entries(connected?.value.secrets ?? {})) {
+    const stored = await secrets.set(target, [{ name, bytes: Buffer.from(value) }], by);
+    if (!stored.ok) return stored;
+  }
+  return saveEdit(deps, bound, { text: document.text, deploys: review.difference !== undefined, by }, review);
+}
+
+function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
+  const { digest: _digest, dryRun: _dryRun, reason: _reason, agreeToTerms: _terms, ...changes } = request;
+  const [sections, locked] = [sectionsOf(binding), lockedSections(binding, isRoot)];
+  for (const section of Object.keys(changes) as SettingsSection[]) {
+    const reason = sections.includes(section) ? locked[section] : `${binding.target} has no setting ${section}.`;
+    const remedy = `\`idunn edit ${binding.target}\` has all settings.`;
+    if (reason !== undefined) return refused(refusal('request-invalid', reason, { remedy }));
+  }
+  return null;
+}
+
+/** Only limits and the health path are part of a plan. No other form restarts the app. */
+async function planIfNeeded(
+  deps: SettingsDeps,
+  edited: BindingDocument,
+  { limits, healthPath }: ChangeSettingsRequest,
+): ReturnType<typeof planEdit> {
+  if (limits === undefined && healthPath === undefined) return ok({ notes: [] });
+  const { target } = edited.binding;
+  return (await readLive(deps, target)).plan ? planEdit(deps, edited) : ok({ notes: [notRunning(target)] });
+}
+
+/** Whoever fills in a form sees no file, so line numbers would not help. */
+function withoutPlaces(why: Refusal): Refusal {
+  const faults = faultsOf(why);
+  if (faults.length === 0) return why;
+  const reason = faults.map(({ message }) => `${message}.`).join(' ');
+  return refusal(
+    why.code,
+    reason,
+    why.code === 'invalid-value' ? { remedy: 'Correct that value.' } : { remedy: why.remedy },
+  );
+}

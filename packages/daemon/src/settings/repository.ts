@@ -1,0 +1,77 @@
+// Connects a service to a branch on a Git host. Idunn reads that branch before anything is saved.
+import type { ChangeSettingsRequest } from '@idunn/client';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Binding, boundSecrets, parseOrigin, withSetting } from '@idunn/release';
+import { tomlOf } from '../domains/edit.ts';
+import { accessOf, inForm } from '../new-service/access.ts';
+import { branchName } from './notes.ts';
+import type { SettingsDeps } from './save.ts';
+
+type Wish = NonNullable<ChangeSettingsRequest['repository']>;
+
+interface Connected {
+  readonly text: string;
+  readonly secrets: Readonly<Record<string, string>>;
+  readonly note: string;
+}
+
+const ACCESS_KEYS = ['deploy_key', 'host_keys', 'token', 'token_user', 'ca_file'];
+
+const invalid = (reason: string, remedy: string): Outcome<never> =>
+  refused(refusal('request-invalid', reason, { remedy }));
+
+const noteOn = (ref: string, commit: string): string =>
+  `Idunn can read the repository. The newest commit on ${branchName(ref)} is ${commit.slice(0, 7)}.`;
+
+export async function withRepository(
+  deps: SettingsDeps,
+  binding: Binding,
+  text: string,
+  wish: Wish,
+): Promise<Outcome<Connected>> {
+  const { target, source } = binding;
+  const { origin, branch } = wish;
+  const wanted = branch === undefined ? null : `refs/heads/${branch}`;
+  if (origin === source.origin && wish.login === undefined) return withRef(deps, binding, text, wanted ?? source.ref);
+  const transport = parseOrigin(origin)?.transport;
+  if (transport !== 'https' && transport !== 'ssh')
+    return invalid(
+      'This is no address of a Git host.',
+      'Give its SSH address, or its https address without a password.',
+    );
+  const byCommand = `Change the repository with \`idunn edit ${target}\`.`;
+  if (origin !== source.origin && binding.forge?.token !== undefined)
+    return invalid('The token for commit statuses would go to the new address.', byCommand);
+  const { login, lines, secrets, deployKey } = accessOf(wish, transport);
+  const own = (source.token ?? source.deploy_key)?.secret;
+  const taken = boundSecrets(binding).find(({ name }) => name !== own && Object.hasOwn(secrets, name));
+  if (taken !== undefined) return invalid(`${target} uses the secret ${taken.name} for something else.`, byCommand);
+  const found = await deps.drivers.source.look(
+    { origin, ref: wanted, login },
+    async ({ ref, commit }) => ({ ref, commit }),
+    deps.signal,
+  );
+  if (!found.ok) return refused(inForm(found.refusal, deployKey));
+  const { ref, commit } = found.value;
+  // The old credential goes, so that it is never sent to another host.
+  let edited = ACCESS_KEYS.reduce((sum, key) => withSetting(sum, 'source', key, null), text);
+  for (const line of [`origin = ${tomlOf(origin)}`, `ref = ${tomlOf(ref)}`, ...lines]) {
+    const [key = '', value = ''] = line.split(/ = (.*)/s);
+    edited = withSetting(edited, 'source', key, value);
+  }
+  return ok({ text: edited, secrets, note: noteOn(ref, commit) });
+}
+
+/** Another branch of the same repository is read with the stored credential. */
+async function withRef(
+  { drivers, signal }: SettingsDeps,
+  { target, source: { origin } }: Binding,
+  text: string,
+  ref: string,
+): Promise<Outcome<Connected>> {
+  const heads = await drivers.source.heads({ target, origin, refs: [ref] }, signal);
+  if (!heads.ok) return refused(inForm(heads.refusal));
+  const commit = heads.value.get(ref);
+  if (commit === undefined) return invalid(`The repository has no branch ${branchName(ref)}.`, 'Push it there first.');
+  return ok({ text: withSetting(text, 'source', 'ref', tomlOf(ref)), secrets: {}, note: noteOn(ref, commit) });
+}

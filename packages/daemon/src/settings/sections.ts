@@ -1,0 +1,59 @@
+// Which settings a service has, and which of them a form may change. Pure.
+import type { SettingsSection } from '@idunn/client';
+import {
+  type Binding,
+  isClusterBinding,
+  isFromGit,
+  isStaticBinding,
+  PUSHED_ORIGIN,
+  placesOfBinding,
+  refusedCell,
+} from '@idunn/release';
+import { machineGrantsOf } from '../project-binding/machine-grants.ts';
+import { hasNoRepository } from '../project-binding/stage.ts';
+
+export function sectionsOf(binding: Binding): SettingsSection[] {
+  const { source, route, state } = binding;
+  if (binding.preview_of !== undefined) return [];
+  const [hasCommits, isWeb] = [isFromGit(source) && !hasNoRepository(binding), route?.protocol === 'http'];
+  const has: Record<SettingsSection, boolean> = {
+    repository: hasCommits,
+    deployOnPush: hasCommits,
+    previews: hasCommits && isWeb && (binding.part_of ?? binding.staging_of) === undefined,
+    limits: !isStaticBinding(binding),
+    healthPath: isWeb && !isStaticBinding(binding),
+    // The backups of an app hold the data of its servers.
+    backups: state !== undefined && source.server === undefined,
+    compress: isWeb && route?.driver === 'router' && !isClusterBinding(binding),
+  };
+  return (Object.keys(has) as SettingsSection[]).filter((section) => has[section]);
+}
+
+/** Whoever chooses the repository chooses the code that uses the binding's grants (I11). */
+export function reachesMachine(binding: Binding, isRootDaemon: boolean): boolean {
+  const { workload, runner, compose, secret } = binding;
+  if (Object.values(secret).some((one) => (one.file ?? one.command) !== undefined)) return true;
+  if (compose !== undefined) return machineGrantsOf(binding).length > 0;
+  if ([workload, ...Object.values(runner)].some(({ mount, devices }) => mount.length + devices.length > 0)) return true;
+  if (workload.container_root === 'unmapped') return true;
+  return isRootDaemon && workload.user === undefined && !isStaticBinding(binding) && !isClusterBinding(binding);
+}
+
+export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<string, string> {
+  const { target, source } = binding;
+  const locked: Record<string, string> = {};
+  if (source.origin === PUSHED_ORIGIN) {
+    locked['deployOnPush'] = 'Connect a repository first.';
+    locked['previews'] = 'Connect a repository first.';
+  }
+  if (source.selection !== 'ref-head' || binding.prebuilt !== undefined)
+    locked['deployOnPush'] = 'This app deploys only commits that are pinned, signed or built elsewhere.';
+  if (refusedCell('previews', placesOfBinding(binding)) !== null)
+    locked['previews'] = 'Only an app on the main server has previews, and none in a region or a cluster.';
+  if (reachesMachine(binding, isRootDaemon)) {
+    const command = `\`idunn edit ${target}\``;
+    locked['repository'] =
+      `This app has access to the server. Set \`origin\` and \`ref\` of its source with ${command}.`;
+  }
+  return locked;
+}

@@ -1,0 +1,112 @@
+// The calls of the tab "Settings", and those of `idunn edit`. Only the latter carry the text of a binding.
+import { z } from 'zod';
+import { reasonShape } from './command.ts';
+import { refusal } from './common.ts';
+import { routeChange } from './domains.ts';
+import { serviceWishes } from './new-service.ts';
+import { plan } from './plan.ts';
+
+const text = z
+  .string()
+  .max(65_536)
+  .regex(/^[^\u007f\p{Cs}]*$/u, 'text without control characters');
+const words = z.array(text).max(1_024);
+
+const previews = z.strictObject({
+  domain: text,
+  sameSite: z.boolean(),
+  branches: words,
+  max: z.int(),
+  data: z.enum(['empty', 'copy']),
+  seed: words,
+  /** `false`: a copy needs no scrub. */
+  scrub: z.union([words, z.literal(false)]),
+  neutralise: z.array(z.strictObject({ what: text, statement: text })).max(100),
+  uploads: z.boolean(),
+  /** The plain values of `[previews.environment]`. Its secrets and placeholders are neither shown nor changed. */
+  variables: z.record(text, text),
+});
+
+/** One entry for each container of a Compose project. Any other service has one, whose `container` is `null`. */
+const limits = z
+  .array(z.strictObject({ container: text.nullable(), memoryBytes: z.int().nullable(), cpuMillis: z.int().nullable() }))
+  .max(256);
+
+/** With `cron: null`, the service has no schedule of its own. */
+const backups = z.strictObject({ cron: text.nullable(), timeZone: text, keep: z.int() });
+
+const section = z.enum(['repository', 'deployOnPush', 'previews', 'limits', 'healthPath', 'backups', 'compress']);
+export type SettingsSection = z.infer<typeof section>;
+
+export const serviceSettings = z.object({
+  schema: z.literal('idunn.settings/v1'),
+  target: z.string(),
+  /** Identifies the binding's text. A change must name it. */
+  digest: z.string(),
+  /** The sections that this kind of service has. */
+  sections: z.array(section),
+  /** Why the page cannot change a section now, or `offsite`. */
+  locked: z.record(z.string(), z.string()),
+  repository: z.object({ origin: z.string(), branch: z.string() }).nullable(),
+  deployOnPush: z.boolean(),
+  previews: previews.nullable(),
+  hasAuthority: z.boolean(),
+  limits,
+  healthPath: z.string().nullable(),
+  /** What the live version runs with. */
+  live: z.object({ healthPath: z.string().nullable(), limits }).nullable(),
+  backups,
+  /** The schedule that applies while the service has none of its own. */
+  impliedSchedule: z.object({ cron: z.string(), timeZone: z.string() }).nullable(),
+  offsite: z.object({ bucket: z.string(), keepDays: z.int(), isCovered: z.boolean() }).nullable(),
+  compress: z.boolean(),
+  /** `null` unless it is a Compose project. */
+  grants: z.array(z.string()).nullable(),
+});
+export type ServiceSettings = z.infer<typeof serviceSettings>;
+
+/** With `dryRun`, the daemon only answers what the change would do. */
+const edit = { ...reasonShape, digest: z.string().max(128), dryRun: z.boolean().optional() };
+
+/** What is left out stays as it is. */
+export const changeSettingsRequest = z.strictObject({
+  ...edit,
+  repository: serviceWishes.pick({ origin: true, branch: true, login: true, hostKey: true }).optional(),
+  deployOnPush: z.boolean().optional(),
+  previews: previews.nullable().optional(),
+  agreeToTerms: z.boolean().optional(),
+  limits: limits.optional(),
+  healthPath: text.nullable().optional(),
+  backups: backups.optional(),
+  compress: z.boolean().optional(),
+});
+export type ChangeSettingsRequest = z.infer<typeof changeSettingsRequest>;
+
+export const settingsChange = z.object({
+  schema: z.literal('idunn.settings-change/v1'),
+  target: z.string(),
+  /** The keys of the binding that change, with their values in TOML. */
+  changes: plan.shape.difference.unwrap().shape.changes,
+  /** What follows from the change, in sentences. */
+  notes: z.array(z.string()),
+  /** How the live commit would run differently. Set only if the change needs a deployment. */
+  difference: plan.shape.difference,
+  /** Why the new text cannot be deployed now, although it is valid. */
+  obstacle: z.exactOptional(refusal),
+  deployment: routeChange.shape.deployment,
+});
+export type SettingsChange = z.infer<typeof settingsChange>;
+
+export const bindingText = z.object({
+  schema: z.literal('idunn.binding-text/v1'),
+  target: z.string(),
+  file: z.string(),
+  digest: z.string(),
+  text: z.string(),
+});
+export type BindingText = z.infer<typeof bindingText>;
+
+export const replaceBindingRequest = z.strictObject({ ...edit, text: z.string(), deploys: z.boolean().optional() });
+export type ReplaceBindingRequest = z.infer<typeof replaceBindingRequest>;
+
+export const deleteAppRequest = z.strictObject({ ...reasonShape, deleteState: z.boolean() });

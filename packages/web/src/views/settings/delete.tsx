@@ -1,0 +1,53 @@
+import type { TargetStatus } from '@idunn/client';
+import { useState } from 'react';
+import { useLocation } from 'wouter';
+import { post } from '../../api.ts';
+import { FormDialog, Section } from '../../components/form.tsx';
+
+export function DeleteApp({ status }: { readonly status: TargetStatus }) {
+  const [isOpen, setOpen] = useState(false);
+  const action = (
+    <button type="button" className="danger" onClick={() => setOpen(true)}>
+      Delete
+    </button>
+  );
+  return (
+    <>
+      <Section title="Delete this app" hint="Stops it for good. Its backups and its repository stay." action={action} />
+      {isOpen && <DeleteDialog status={status} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
+function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; readonly onClose: () => void }) {
+  const [, navigate] = useLocation();
+  const [deleteState, setDeleteState] = useState(false);
+  const { target, parts = [] } = status;
+  const flags = [
+    ...(parts.length > 0 ? ['--with-parts'] : []),
+    ...(deleteState ? ['--delete-state', '--no-backup'] : []),
+  ];
+  return (
+    <FormDialog
+      title={`Delete ${target}?`}
+      submitLabel="Delete"
+      confirmName={target}
+      command={['remove', target, ...flags]}
+      send={() => post(`/v1/targets/${target}/delete`, { deleteState })}
+      onDone={() => navigate('/')}
+      onClose={onClose}
+    >
+      <p>Idunn stops {target}, and deletes its settings, secrets, builds, logs and previews. This cannot be undone.</p>
+      {parts.length > 0 && <p>These go with it: {parts.map((part) => part.target).join(', ')}.</p>}
+      <label>
+        <input type="checkbox" checked={deleteState} onChange={() => setDeleteState(!deleteState)} /> Also delete its
+        databases, volumes and files
+      </label>
+      <p className={deleteState ? 'notice warn' : 'muted'}>
+        {deleteState
+          ? 'All that was written since the last backup is lost. Idunn takes no new one.'
+          : 'The data stays on the server’s disk, where this page no longer shows it.'}
+      </p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,98 @@
+import './settings.css';
+import type { ServiceSettings, SettingsSection } from '@idunn/client';
+import { type ComponentType, useReducer, useState } from 'react';
+import { TaskNotice, useTask } from '../../actions/task.tsx';
+import { useAnswer } from '../../api.ts';
+import { Command, Section } from '../../components/form.tsx';
+import { Refusal } from '../../components/refusal.tsx';
+import type { TabProps } from '../service/bits.tsx';
+import { BackupSchedule } from './backups.tsx';
+import { type SettingsCardProps, type SettingsDialogProps, settingsTask } from './change-dialog.tsx';
+import { DeleteApp } from './delete.tsx';
+import { Limits } from './limits.tsx';
+import { OffsiteBackups } from './offsite.tsx';
+import { PreviewSettings } from './previews.tsx';
+import { DeployOnPush } from './push.tsx';
+import { Repository } from './repository.tsx';
+import { Compression, HealthCheck } from './requests.tsx';
+
+/** A dialog keeps the settings that it was opened with, so that the daemon can refuse a stale edit. */
+type Opened = { readonly Dialog: ComponentType<SettingsDialogProps>; readonly settings: ServiceSettings };
+
+export default function Settings({ status, version }: TabProps) {
+  const { target } = status;
+  const [turn, refresh] = useReducer((count: number) => count + 1, 0);
+  const [opened, setOpened] = useState<Opened | null>(null);
+  const task = useTask(settingsTask(target));
+  const answer = useAnswer<ServiceSettings>(`/v1/targets/${target}/settings`, `${version} ${turn}`);
+  const everything = (
+    <Section title="All other settings" hint="On your own computer, this opens them in your editor.">
+      <Command text={`idunn edit ${target}`} />
+    </Section>
+  );
+  if (answer === null) return <p className="muted">Reading the settings…</p>;
+  if (!answer.ok) {
+    return (
+      <div className="stack">
+        <Refusal refusal={answer.refusal} />
+        {everything}
+      </div>
+    );
+  }
+
+  const settings = answer.value;
+  const has = (section: SettingsSection): boolean => settings.sections.includes(section);
+  const button: SettingsCardProps['button'] = (label, Dialog) => (
+    <button type="button" onClick={() => setOpened({ Dialog, settings })}>
+      {label}
+    </button>
+  );
+  const card = { settings, status, button };
+  const onClose = (): void => {
+    setOpened(null);
+    refresh();
+  };
+  return (
+    <div className="stack settings">
+      <TaskNotice task={task} />
+      {has('repository') && <Repository {...card} />}
+      {has('deployOnPush') && <DeployOnPush {...card} />}
+      {has('previews') && <PreviewSettings {...card} />}
+      {has('limits') && (
+        <div className="columns">
+          <Limits {...card} />
+          {has('healthPath') && <HealthCheck {...card} />}
+        </div>
+      )}
+      <div className="columns">
+        {has('backups') && <BackupSchedule {...card} />}
+        <OffsiteBackups {...card} />
+      </div>
+      <div className="columns">
+        {has('compress') && <Compression {...card} />}
+        {everything}
+      </div>
+      {settings.grants && <Grants target={target} grants={settings.grants} />}
+      {status.partOf === undefined && <DeleteApp status={status} />}
+      {opened && <opened.Dialog settings={opened.settings} onClose={onClose} />}
+    </div>
+  );
+}
+
+const Grants = ({ target, grants }: { readonly target: string; readonly grants: readonly string[] }) => (
+  <Section
+    title="Access to the server"
+    hint="What the containers may use, such as a port or a directory of the server."
+  >
+    <div className="row">
+      {grants.map((grant) => (
+        <code key={grant} className="tag">
+          {grant}
+        </code>
+      ))}
+      {grants.length === 0 && 'Nothing.'}
+    </div>
+    <p className="muted">Only the command line gives more. A deployment that needs more names the grant.</p>
+    <Command text={`idunn up ${target} --grant GRANT`} />
+  </Section>
+);
