@@ -197,6 +197,7 @@ test('the page deploys and edits a pasted file, and grants nothing', { skip: ski
   await deployBy('Deploy shop');
   assert.equal(await served(project), '</textarea>one 6');
 
+  await page.getByRole('link', { name: 'Go to the service' }).click();
   await page.getByRole('link', { name: 'Compose file', exact: true }).click();
   const editor = page.getByRole('textbox', { name: 'compose.yaml' });
   assert.equal(await editor.inputValue(), template('</textarea>one'));

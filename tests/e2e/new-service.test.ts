@@ -60,6 +60,10 @@ test('a repository without a recipe is drafted, added and deployed, and its own 
   const draft = await post('/v1/services/draft', wishes);
   assert.deepEqual([draft.target, draft.ref, draft.recipe.committed], ['site', 'refs/heads/trunk', false]);
   assert.equal((await post('/v1/services', { wishes, digest: 'another' })).refusal?.code, 'service-draft-changed');
+  const [early, late] = ['early', 'late'].map((target) => ({ origin, directory: 'site', target }));
+  const { digest } = await post('/v1/services/draft', late);
+  assert.equal(await add({ ...early }), undefined);
+  assert.equal((await post('/v1/services', { wishes: late, digest })).refusal, undefined, 'it gets the next free port');
   const mistaken = { ...wishes, port: wishes.port + 1 };
   assert.equal(await add(mistaken), undefined);
   const written = await readFile(draft.binding.path, 'utf8');

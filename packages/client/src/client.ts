@@ -197,6 +197,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     surveyProject: call('surveyProject'),
     /** Edits the binding of a Compose project, and deploys nothing. */
     changeProject: call('changeProject'),
+    firstDeployment: call('getFirstDeployment'),
     pasteProject: call('pasteProject'),
     readProject: call('readProject'),
     editProject: call('editProject'),

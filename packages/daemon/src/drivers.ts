@@ -45,6 +45,7 @@ import { withBuildSecrets } from './build-secrets.ts';
 import { checkPlanInCluster } from './clusters/check-plan.ts';
 import { Clusters } from './clusters/clusters.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerSockets, observerStore, presenceSocket } from './context.ts';
+import { serverAddressOf } from './domains/dns.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';
 import { generateSecrets } from './generated-secrets.ts';
 import { running } from './graph/admitted.ts';
@@ -235,7 +236,12 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
     return readable.ok ? planned : readable;
   };
   const planAny: typeof local.planAny = async (request, signal) => {
-    const planned = await planWithTemplate(context, request.target, () => checkedPlan(moves.pinned(request), signal));
+    const planned = await planWithTemplate(
+      context,
+      request.target,
+      () => checkedPlan(moves.pinned(request), signal),
+      (binding) => serverAddressOf(hosts, binding),
+    );
     if (!planned.ok || request.retained !== undefined) return planned;
     const plan = await withBuildSecrets(context, planned.value.plan, (secret) => readSecret(secret, secrets));
     return plan.ok ? ok({ ...planned.value, plan: await keepingPromotion(context.store, plan.value) }) : plan;

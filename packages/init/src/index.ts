@@ -41,6 +41,7 @@ export {
   nameOfFolder,
   pathsOf,
   projectChoices,
+  settingOfFiles,
 } from './project/files.ts';
 export { type FolderMount, folderUse } from './project/folder.ts';
 export {
@@ -72,15 +73,23 @@ export { withReleaseCommand } from './servers/release-command.ts';
 export { type ServersToAdd, serversToAdd } from './servers/to-add.ts';
 export { declaredServers, serverVariables } from './servers/variables.ts';
 export { firstPortOf, serverBinding } from './servers/write.ts';
+export { missingVariablesIn } from './trial/messages.ts';
 export type { TrialFinding } from './trial/model.ts';
 export { patchedBinding, patchedRecipe, withoutAsked, withoutGuessMarks } from './trial/patch.ts';
-export { runTrial, type StartOnce, type TrialResult } from './trial/trial.ts';
+export { NO_TRIAL_HERE, runTrial, type StartOnce, type TrialResult, unsafeIn } from './trial/trial.ts';
 export { toolOf, withTools } from './versions/tools.ts';
 export { findWorkspace } from './workspace.ts';
 export { type BindingResources, bindingText, DAILY_BACKUPS, SERVER_SECRET } from './write/binding.ts';
 export { filesOf } from './write/files.ts';
 export { fleetText } from './write/fleet.ts';
-export { hasImage, type ImageService, imageBindingText, registrySecretOf, withImage } from './write/image.ts';
+export {
+  hasImage,
+  type ImageService,
+  imageBindingText,
+  registrySecretOf,
+  withImage,
+  withRecipe,
+} from './write/image.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
 export { tomlOrEmpty, valueAt } from './write/sections.ts';

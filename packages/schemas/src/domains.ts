@@ -14,6 +14,8 @@ export const changeDomainsRequest = z.strictObject({
   redirect: z.boolean().optional(),
   /** Consents to the terms of Let's Encrypt, if the fleet has no certificate authority. */
   agreeToTerms: z.boolean().optional(),
+  /** For a service without a domain: whether other machines may connect to its port. */
+  openPort: z.boolean().optional(),
 });
 export type ChangeDomainsRequest = z.infer<typeof changeDomainsRequest>;
 
@@ -58,6 +60,8 @@ export const domainList = z.object({
   hasAuthority: z.boolean(),
   /** What a new name needs, such as "an A record that points to 192.0.2.1". */
   dnsRecord: z.string(),
+  /** An IPv4 address of the service's machine, a public one if it has any. Nobody has tried it from outside. */
+  server: z.exactOptional(z.object({ address: z.string(), isPrivate: z.boolean() })),
   warnings: z.array(z.string()),
 });
 export type DomainList = z.infer<typeof domainList>;

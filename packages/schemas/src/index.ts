@@ -11,6 +11,7 @@ export * from './databases.ts';
 export * from './domains.ts';
 export * from './event.ts';
 export * from './exec.ts';
+export * from './first-deployment.ts';
 export * from './forge.ts';
 export * from './graph.ts';
 export * from './history.ts';

@@ -51,6 +51,27 @@ export const serviceWishes = z.strictObject({
 });
 export type ServiceWishes = z.infer<typeof serviceWishes>;
 
+export const repositoryWishes = serviceWishes.pick({
+  origin: true,
+  branch: true,
+  directory: true,
+  login: true,
+  hostKey: true,
+});
+export type RepositoryWishes = z.infer<typeof repositoryWishes>;
+
+export const repositoryLook = z.object({
+  schema: z.literal('idunn.repository/v1'),
+  /** A name for the service. */
+  target: z.string(),
+  hasRecipe: z.boolean(),
+  /** What could run as a Compose project. Each is a list of compose files, or one Dockerfile. */
+  choices: z.array(z.array(z.string())),
+  /** The choice that `idunn up` would take. Empty if a recipe fits better. */
+  files: z.array(z.string()),
+});
+export type RepositoryLook = z.infer<typeof repositoryLook>;
+
 /** `digest` identifies the draft that the user saw. */
 export const addServiceRequest = z.strictObject({ ...reasonShape, wishes: serviceWishes, digest: z.string() });
 
@@ -68,7 +89,9 @@ export const serviceDraft = z.object({
   /** If `committed` is false, the binding contains the recipe as its fallback. */
   recipe: file.extend({ committed: z.boolean() }),
   binding: file,
-  /** The digest of the binding's text. */
+  /** Whether Idunn routes HTTP requests to it. */
+  isWebsite: z.exactOptional(z.boolean()),
+  /** Identifies the binding's text, apart from a port that Idunn chose. */
   digest: z.string(),
   guesses: z.array(z.object({ what: z.string(), because: z.string() })),
   doubts: z.array(z.object({ what: z.string(), remedy: z.string() })),

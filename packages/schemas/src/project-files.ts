@@ -1,7 +1,9 @@
 // The calls about a Compose project that has no repository. Idunn keeps each version of its files as a commit.
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
+import { repositoryWishes } from './new-service.ts';
 import { projectSurvey } from './project-survey.ts';
+import { literalVariable } from './variables.ts';
 
 const text = z.string().min(1).max(262_144);
 
@@ -33,18 +35,24 @@ export const editProjectRequest = z.strictObject({
 });
 export type EditProjectRequest = z.infer<typeof editProjectRequest>;
 
-export const pasteProjectRequest = z.strictObject({
-  ...reasonShape,
-  target: z.string().max(128),
-  /** The compose file. */
-  text,
-  /** The text of a .env file. */
-  envText: text.optional(),
-  /** `SERVICE:PORT`, or `none`. The default is the likeliest. */
-  website: z.string().min(1).max(256).optional(),
-  /** Adds the service, with the grant `root` and no other. Without this, nothing is kept. */
-  adds: z.boolean().optional(),
-});
+export const pasteProjectRequest = z
+  .strictObject({
+    ...reasonShape,
+    target: z.string().max(128),
+    /** The compose file. */
+    text: text.optional(),
+    /** In place of `text`. Its `files` are one of the choices that a look at the repository gave. */
+    repository: repositoryWishes.extend({ files: z.array(z.string().max(1_024)).max(16) }).optional(),
+    variables: z.array(literalVariable).max(256).optional(),
+    health: z.string().max(1_024).optional(),
+    /** The text of a .env file. */
+    envText: text.optional(),
+    /** `SERVICE:PORT`, or `none`. The default is the likeliest. */
+    website: z.string().min(1).max(256).optional(),
+    /** Adds the service, with the grant `root` and no other. Without this, nothing is kept. */
+    adds: z.boolean().optional(),
+  })
+  .refine((one) => (one.text === undefined) !== (one.repository === undefined), 'either text or repository');
 export type PasteProjectRequest = z.infer<typeof pasteProjectRequest>;
 
 export const pastedProject = z.object({

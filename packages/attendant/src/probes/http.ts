@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { AttendedProbe, Machine } from '@idunn/workload/attending';
 import { LIMITS } from '../limits.ts';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
-import { type Address, connectTo } from './address.ts';
+import { type Address, connectTo, socketFailureOf } from './address.ts';
 
 type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
 
@@ -25,7 +25,7 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
         seen === null ? bad(without) : judged(probe, `${asked} answered ${seen.status}${seen.location}`, seen, body),
       );
     };
-    const failed = (error: Error): void => finish(`${asked}: ${reasonOf(error)}`);
+    const failed = (error: Error): void => finish(`${asked}: ${socketFailureOf(error, at) ?? reasonOf(error)}`);
     const read = (answer: IncomingMessage): void => {
       const { location } = answer.headers;
       seen = {

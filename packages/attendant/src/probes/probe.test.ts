@@ -132,6 +132,16 @@ function socketPath(t: TestContext): string {
   return join(directory, 'socket');
 }
 
+test('a failed probe does not name the socket', async (t) => {
+  const http = { kind: 'http', method: 'GET', path: '/', headers: {}, statuses: [200], body: null } as const;
+  const at = { endpoint: { host: '127.0.0.1', port: 0 }, socket: socketPath(t), timeoutMs: 10_000 };
+  for (const probe of [http, { kind: 'tcp' } as const])
+    assert.match(
+      (await lookAt({ ...at, probe }, realMachine)).said,
+      /^(?:GET \/: )?the app accepts no connection \(\w+\)$/,
+    );
+});
+
 test('a command passes only once the program listens on its socket', async (t) => {
   const probe = { kind: 'command', argv: ['/bin/true'], environment: {}, cwd: '/' } as const;
   const probing = { probe, endpoint: { host: '127.0.0.1', port: 0 }, socket: socketPath(t), timeoutMs: 10_000 };

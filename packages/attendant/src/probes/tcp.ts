@@ -1,6 +1,6 @@
 import type { Machine } from '@idunn/workload/attending';
 import { bad, good, type ProbeResult } from '../model/reading.ts';
-import { type Address, connectTo } from './address.ts';
+import { type Address, connectTo, socketFailureOf } from './address.ts';
 
 /** Checks that a connection is accepted, then closes it gracefully. */
 export function probeTcp(at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
@@ -15,7 +15,7 @@ export function probeTcp(at: Address, timeoutMs: number, machine: Machine): Prom
       finish(bad(`${where} accepted no connection within ${timeoutMs} ms`));
       socket.destroy();
     });
-    socket.on('error', (error) => finish(bad(`${where}: ${error.message}`)));
+    socket.on('error', (error) => finish(bad(socketFailureOf(error, at) ?? `${where}: ${error.message}`)));
     socket.on('connect', () => {
       finish(good(`${where} accepted a connection`));
       socket.end(() => socket.destroy());

@@ -7,10 +7,6 @@ import type { Dialogue } from './questions.ts';
 
 export const namesOf = (project: FoundProjectFiles): string => pathsOf(project).join(' with ');
 
-/** The files as a binding names them. */
-export const settingOfFiles = ({ files, dockerfile, isImplied }: FoundProjectFiles) =>
-  dockerfile === undefined ? { files: isImplied ? [] : [...files] } : { dockerfile };
-
 const notCommitted = (paths: readonly string[]): Answer<never> =>
   declined(
     'init-repository-unusable',

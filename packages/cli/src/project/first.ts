@@ -10,12 +10,13 @@ import {
   type ProjectVariables,
   pathsOf,
   portsOf,
+  settingOfFiles,
 } from '@idunn/init';
 import { giveValues } from '../deploy/image.ts';
 import type { ProjectClone } from '../edge/project-clone.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { remember } from '../server/remember.ts';
-import { chooseFiles, namedFiles, namesOf, settingOfFiles } from './files.ts';
+import { chooseFiles, namedFiles, namesOf } from './files.ts';
 import { askGrants } from './grants.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { renderSurvey, renderWebsite } from './render.ts';

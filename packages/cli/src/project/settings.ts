@@ -1,10 +1,11 @@
 // The options of `up` that change the binding of a project which exists. A repeated command changes nothing.
 import { type Answer, answered, declined } from '@idunn/client';
+import { settingOfFiles } from '@idunn/init';
 import type { Context } from '../context.ts';
 import { giveValues } from '../deploy/image.ts';
 import { renderDns } from '../domains/render.ts';
 import { printLines } from '../render/print.ts';
-import { namedFiles, settingOfFiles } from './files.ts';
+import { namedFiles } from './files.ts';
 import { cloneHere, type NameMeaning } from './name-meaning.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
 import { dialogueOf } from './questions.ts';

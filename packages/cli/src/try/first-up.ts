@@ -2,7 +2,7 @@
 
 import { isAbsolute, join, relative } from 'node:path';
 import { type Answer, answered, declined, type RefusalAnswer } from '@idunn/client';
-import { RECIPE, type TrialResult } from '@idunn/init';
+import { NO_TRIAL_HERE, RECIPE, type TrialResult, unsafeIn } from '@idunn/init';
 import { GUESS_MARK } from '@idunn/kernel';
 import type { Context } from '../context.ts';
 import { recipeGit } from '../edge/recipe-git.ts';
@@ -15,12 +15,7 @@ import { styleOf } from '../render/style.ts';
 import { isByInit } from './commit.ts';
 import { APPLY_BY_HAND, offerPatch, type TriedRef } from './correct.ts';
 import { observe, type TrialSubject } from './observe.ts';
-import { faultsOf, renderTrial } from './render.ts';
-
-/** The deployment itself notices an app that does not start, but not one that loses data or is unsafe. */
-const UNNOTICED = /^(?:writes |debug$|public key$)/;
-/** This machine, caller or daemon can never do a trial. After any other refusal, the next `up` may. */
-const NO_TRIAL_HERE = /^(?:feature-not-yet-supported|operator-only|request-invalid|sandbox-|bubblewrap-)/;
+import { renderTrial } from './render.ts';
 
 type FirstDeployment = Pick<TrialSubject, 'target' | 'ref'>;
 
@@ -106,9 +101,6 @@ export async function correctFailure(
   printLines(context.environment.err, [offered.value.remedy]);
   return answered(null);
 }
-
-const unsafeIn = (result: TrialResult): TrialResult['findings'] =>
-  faultsOf(result).filter(({ id }) => UNNOTICED.test(id));
 
 function tell({ environment, json }: Context, result: TrialResult): void {
   if (!json) printLines(environment.err, [...renderTrial(result, styleOf(environment, environment.err)), '']);

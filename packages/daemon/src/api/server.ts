@@ -7,6 +7,7 @@ import { batchRoutes, whyNotAlone } from '../batches/routes.ts';
 import { domainRoutes } from '../domains/routes.ts';
 import { execRoutes } from '../exec/routes.ts';
 import { terminalRoutes } from '../exec/terminal-routes.ts';
+import { firstDeploymentRoutes } from '../first-deployment/routes.ts';
 import { machineChecks } from '../machines/checks.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';
 import { machineSetupRoutes } from '../machines/routes.ts';
@@ -216,6 +217,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   packagesRoute(server, parts, knows);
   jobsRoutes(server, parts, knows);
   newServiceRoutes(server, parts, knowsAtHome);
+  firstDeploymentRoutes(server, parts, knowsAtHome);
   const knowsProcess =
     (command: string): typeof knows =>
     async (target) =>

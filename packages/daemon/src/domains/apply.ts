@@ -1,6 +1,6 @@
 import { askedEntry, keyOf, type Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
-import { type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
+import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
 import {
   type BindingDocument,
   bindTogether,
@@ -76,7 +76,11 @@ export async function applyEdit(
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
   await fleet.read(target);
   if (isUndone) return refused({ ...deployed.refusal, reason: `Nothing was changed. ${deployed.refusal.reason}` });
-  const entries = history.map((entry) => askedEntry(by, { ...entry, subject: target, atMs }));
+  // By these digests the page knows that nobody else has edited a service that it has added.
+  const digests = plan === undefined && { before: digestBytes(bound.document.text), digest: digestBytes(text) };
+  const entries = history.map(({ kind, body }, at) =>
+    askedEntry(by, { kind, body: { ...body, ...(at === 0 && digests) }, subject: target, atMs }),
+  );
   const result = entries.length === 0 ? null : await store.commit({ mutations: [], history: entries });
   if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
   return deployed;

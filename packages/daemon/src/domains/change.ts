@@ -19,6 +19,7 @@ import { callersOf, domainsIn, holderOf, requestedDomains, tomlOf, withDomains }
 import { addressOf, withHostVariables } from './host-variables.ts';
 import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from './list.ts';
 import { twinOf } from './name.ts';
+import { setOpenPort } from './open-port.ts';
 
 const unable = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('route-feature-unsupported', reason, { remedy }));
@@ -71,6 +72,11 @@ export async function changeDomains(
   const read = await readRouted(deps, target, request.redirect === true ? 'name-redirects' : null);
   if (!read.ok) return read;
   const [bound, { binding, document }] = [read.value, read.value];
+  const { openPort, deploys = true, add = [], remove = [] } = request;
+  if (openPort !== undefined) {
+    if (add.length + remove.length === 0) return setOpenPort(deps, bound, { openPort, deploys }, by);
+    return refused(refusal('request-invalid', 'One request changes either the domains or the port.'));
+  }
   const wanted = requestedDomains(binding, (await readLive(deps, target)).plan?.route?.names ?? [], request);
   if (!wanted.ok) return wanted;
   const [before, { domains, added }] = [domainsIn(binding), wanted.value];
@@ -115,7 +121,7 @@ export async function changeDomains(
   ];
   const { check } = await dnsChecker(deps, edited.value.binding);
   const dns = await Promise.all(added.map((name) => check(name)));
-  const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys: request.deploys ?? true, by });
+  const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by });
   return applied.ok ? ok({ schema: 'idunn.route-change/v1', target, notes, dns, deployment: applied.value }) : applied;
 }
 

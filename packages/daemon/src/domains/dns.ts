@@ -1,6 +1,8 @@
 import { Resolver } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import type { CertificateAnswer } from '@idunn/client';
+import { type Binding, isClusterBinding } from '@idunn/release';
+import type { Hosts } from '../machines/hosts.ts';
 
 export interface DnsCheck {
   /** `here`: every address is this server's. `missing`: the name has none. `unknown`: anything else. */
@@ -17,6 +19,22 @@ const PRIVATE =
 
 const servedOf = (own: readonly string[], listenHost: string): readonly string[] =>
   own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
+
+/** Idunn does not know the address of a cluster's ingress, or of a machine that is silent. */
+export async function machineAddresses(hosts: Hosts, binding: Binding): Promise<readonly string[]> {
+  const port = isClusterBinding(binding) ? undefined : hosts.on(binding.node).certificates;
+  return (await port?.addresses().catch(() => [])) ?? [];
+}
+
+/** Where visitors most likely reach a port that listens on 0.0.0.0. The machine lists its bridges last. */
+export async function serverAddressOf(
+  hosts: Hosts,
+  binding: Binding,
+): Promise<{ address: string; isPrivate: boolean } | undefined> {
+  const own = servedOf(await machineAddresses(hosts, binding), '0.0.0.0');
+  const address = own.find((one) => !PRIVATE.test(one)) ?? own[0];
+  return address === undefined ? undefined : { address, isPrivate: PRIVATE.test(address) };
+}
 
 /** The record that leads a name to this server. Behind NAT, no interface has the public address. */
 export function recordFor(

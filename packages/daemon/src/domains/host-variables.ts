@@ -17,6 +17,10 @@ export function addressOf(bound: BindingDocument, name?: string): string {
   return route === null ? '' : urlOf({ ...route, ...(name && { names: [name] }) }, isClusterBinding(bound.binding));
 }
 
+/** The address for a variable. Nobody can visit 0.0.0.0, so `server` takes its place. */
+export const visitedAddressOf = (bound: BindingDocument, server = '0.0.0.0'): string =>
+  addressOf(bound).replace('//0.0.0.0', `//${server}`);
+
 const namesOf = ({ binding }: BindingDocument): readonly string[] => binding.route?.names ?? [];
 const originsOf = (bound: BindingDocument): readonly string[] =>
   namesOf(bound).map((name) => addressOf(bound, name).split('/', 3).join('/'));
@@ -27,14 +31,22 @@ function changedList(value: string, before: readonly string[], after: readonly s
   return [...new Set([...kept, ...after])].join(/, ?| /.exec(value)?.[0] ?? ',');
 }
 
-function followed(name: string, value: string, before: BindingDocument, after: BindingDocument): string {
+function followed(
+  name: string,
+  value: string,
+  before: BindingDocument,
+  after: BindingDocument,
+  server?: string,
+): string {
+  const [from, to] = [visitedAddressOf(before, /\d+(?:\.\d+){3}/.exec(value)?.[0]), visitedAddressOf(after, server)];
   if (after.binding.compose !== undefined && addressVariableOf(name) !== null) {
-    const own = addressValue(name, addressOf(before));
+    const own = addressValue(name, from);
     const leadsHere = own !== '' && `${value}/`.startsWith(`${own}/`);
-    return leadsHere ? addressValue(name, addressOf(after)) + value.slice(own.length) : value;
+    return leadsHere ? addressValue(name, to) + value.slice(own.length) : value;
   }
   const [old, names] = [namesOf(before), namesOf(after)];
   if (HOST_VARIABLES.hosts.test(name)) {
+    if (old.length + names.length === 0) return server === undefined ? value : changedList(value, [], [server]);
     // `init` writes a bare "*" for want of a domain. An image's own health check, or a link, may need it.
     const { environment, source, route } = after.binding;
     const isStandIn = environment[name] === '*' && source.image === undefined && route?.internal === undefined;
@@ -43,8 +55,8 @@ function followed(name: string, value: string, before: BindingDocument, after: B
   if (HOST_VARIABLES.origins.test(name))
     return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
   if (HOST_VARIABLES.host.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
-  const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === addressOf(before);
-  return HOST_VARIABLES.url.test(name) && isOwn ? addressOf(after) + (value.endsWith('/') ? '/' : '') : value;
+  const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === from;
+  return HOST_VARIABLES.url.test(name) && isOwn ? to + (value.endsWith('/') ? '/' : '') : value;
 }
 
 /** The variables of `after`, a copy of a binding under other names, in which its own names have replaced the old. */
@@ -59,14 +71,18 @@ export function followedVariables(before: BindingDocument, after: BindingDocumen
 }
 
 /** Updates the variables that hold the service's own names, and reports those that a person must look at. */
-export function withHostVariables(before: BindingDocument, after: BindingDocument): { text: string; notes: string[] } {
+export function withHostVariables(
+  before: BindingDocument,
+  after: BindingDocument,
+  server?: string,
+): { text: string; notes: string[] } {
   let { text } = after.document;
   const notes: string[] = [];
   if (text === before.document.text) return { text, notes };
   const removed = namesOf(before).filter((name) => !namesOf(after).includes(name));
   for (const [name, bound] of Object.entries(before.binding.environment)) {
     const { kind, value = '' } = settingOf(bound) ?? {};
-    const next = kind === 'text' ? followed(name, value, before, after) : value;
+    const next = kind === 'text' ? followed(name, value, before, after, server) : value;
     const words = value.split(/[^\w.*-]+/);
     const lacksName =
       HOST_VARIABLES.hosts.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));

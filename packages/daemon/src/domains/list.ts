@@ -12,7 +12,7 @@ import {
 } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { readRecord } from '../records.ts';
-import { checkDns, type DnsCheck, provesAddress, recordFor } from './dns.ts';
+import { checkDns, type DnsCheck, machineAddresses, provesAddress, recordFor, serverAddressOf } from './dns.ts';
 
 export type DomainDeps = ApiParts['domains'] & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
@@ -33,13 +33,11 @@ export async function readLive(
   return { plan: (serving && (await readRecord(store, 'plan', serving.plan)))?.plan, atWork: record?.queue[0] };
 }
 
-/** Idunn does not know the address of a cluster's ingress, or of a machine that is silent. */
 export async function dnsChecker(
   { hosts }: DomainDeps,
   binding: Binding,
 ): Promise<{ record: string; check: (name: string, hasCertificate?: boolean) => Promise<DnsCheck> }> {
-  const port = isClusterBinding(binding) ? undefined : hosts.on(binding.node).certificates;
-  const own = (await port?.addresses().catch(() => [])) ?? [];
+  const own = await machineAddresses(hosts, binding);
   // A route on loopback has a proxy in front, which may listen on any address.
   const listenHost = binding.route?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::');
   return {
@@ -84,6 +82,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
       certificate,
     };
   });
+  const server = await serverAddressOf(deps.hosts, binding);
   const user = (saved?.password ?? live?.password)?.user;
   return ok({
     schema: 'idunn.domains/v1',
@@ -92,6 +91,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     password: user === undefined ? null : { user, state: stateOf(saved?.password?.hash, live?.password?.hash) },
     hasAuthority: directory !== null,
     dnsRecord: record,
+    ...(server && { server }),
     warnings: openPortNotes(live ?? saved),
   });
 }

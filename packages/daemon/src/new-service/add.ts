@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/init';
-import { type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
+import { digestBytes, type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { accountOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drafted } from './draft.ts';
@@ -26,7 +26,12 @@ export async function addService(
   const values = Object.entries(secrets).map(([name, value]) => ({ name, bytes: Buffer.from(value) }));
   const stored = values.length === 0 ? null : await context.secrets.set(target, values, by);
   if (stored?.ok === false) return stored;
-  const granted = await grantBinding(context, { ...needs, target, binding }, { commit, digest }, by);
+  const granted = await grantBinding(
+    context,
+    { ...needs, target, binding },
+    { commit, digest: digestBytes(binding.text) },
+    by,
+  );
   return granted.ok ? ok(draft) : granted;
 }
 

@@ -1,35 +1,36 @@
 import { execFile } from 'node:child_process';
-import { lstat, readdir, readFile } from 'node:fs/promises';
-import { join, posix, resolve } from 'node:path';
+import { lstat, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
-import type { CommitView } from '@idunn/drivers';
 import {
   dataDirectoryOf,
   freePort,
   isFreePort,
   quoted,
-  RECIPE,
   readEngine,
   readMachine,
-  readSources,
+  tomlOrEmpty,
+  valueAt,
 } from '@idunn/init';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type DraftAnswer, parseBinding, parseOrigin } from '@idunn/release';
+import { type DraftAnswer, parseBinding } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
-import { accessOf, inForm } from './access.ts';
 import type { Examination, Examined, ReadSource } from './examine.ts';
 import { draftImage } from './image.ts';
+import { openRepository, readCommit } from './repository.ts';
+import { isUnused } from './unused.ts';
 import { secretsAmong } from './variables.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXAMINER = new URL(IS_SOURCE ? './examiner.ts' : './examiner.js', import.meta.url);
 const CHECKER = new URL(IS_SOURCE ? '../check-files.ts' : '../check-files.js', import.meta.url);
+/** The route's port, also in a variable that holds the service's own address. */
+const CHOSEN_PORT = /(?<=^listen = \{ host = "127\.0\.0\.1", port = |\/\/(?:localhost|127\.0\.0\.1):)\d+/gm;
 const ANSWER_MS = 60_000;
 const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
-const RECIPE_LIMIT_BYTES = 262_144;
 
 export interface DraftDeps {
   readonly context: DaemonContext;
@@ -67,43 +68,29 @@ export async function draftService(
   const replaces = replaced !== null;
   const obstacles = await obstaclesOf(deps, read.value, { file: path, port, replaced });
   const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
-  const about = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest: digestBytes(text) } as const;
+  // Something may take the first free port before the user agrees. The next one then serves as well.
+  const digest = digestBytes(wishes.port === undefined ? text.replaceAll(CHOSEN_PORT, '') : text);
+  const route = valueAt(tomlOrEmpty(text), ['route']);
+  const isWebsite = route !== undefined && valueAt(route, ['protocol']) !== 'tcp';
+  const about = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest, isWebsite } as const;
   const draft = { ...about, ...shown, doubts, obstacles };
   return ok({ draft, users, directories, replaces, secrets: { ...secretsAmong(wishes.variables), ...secrets } });
 }
 
 /** Reads the commit as the fleet's Git user. */
 async function draftCommit(
-  { context, drivers, isInvited }: DraftDeps,
+  deps: DraftDeps,
   wishes: ServiceWishes,
   port: number,
   signal: AbortSignal,
 ): Promise<Outcome<ReadSource>> {
+  const { context, drivers } = deps;
   const { directory: fleet } = context.fleet;
-  const { root, home } = context.machine.account;
-  // Do not expand ~ for a root daemon, because the operator hardly means root's home.
-  const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
-  const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
-  if (isInvited && transport !== 'https' && transport !== 'ssh') {
-    const reason = 'This is no address of a Git host. An invited person cannot deploy from a path on the server.';
-    const remedy =
-      'Push the repository to a Git host, and give its SSH address, or its https address without a password.';
-    return refused(refusal('request-invalid', reason, { remedy }));
-  }
-  if (transport === undefined) {
-    const remedy = 'Give an https address without a password, an SSH address, or a path that begins with a slash.';
-    return refused(refusal('request-invalid', 'Idunn cannot read a repository by this name.', { remedy }));
-  }
-  const origin = transport === 'file' ? resolve(typed) : typed;
-  const { login, lines: access, secrets, deployKey } = accessOf(wishes, transport);
-  const ref = wishes.branch === undefined ? null : `refs/heads/${wishes.branch}`;
-  const read = await drivers.source.look(
-    { origin, ref, login },
-    (view) => readCommit(view, wishes.directory ?? ''),
-    signal,
-  );
-  if (!read.ok) return refused(inForm(read.refusal, deployKey));
-  const { committed, ...found } = read.value;
+  const read = await openRepository(deps, wishes, (view) => readCommit(view, wishes.directory ?? ''), signal);
+  if (!read.ok) return read;
+  const { origin } = read.value;
+  const { lines: access, secrets } = read.value.access;
+  const { committed, ...found } = read.value.found;
   if (found.tracked.length === 0) {
     const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
     return refused(
@@ -154,17 +141,6 @@ const replacing = (target: string) => ({
   remedy: 'Adding it again replaces its settings with these.',
 });
 
-async function readCommit({ ref, commit, files, read }: CommitView, prefix: string) {
-  const top = prefix === '' ? '' : `${prefix}/`;
-  const own = (all: typeof files) => all.flatMap(({ path }) => (path.startsWith(top) ? [path.slice(top.length)] : []));
-  const tracked = own(files);
-  const executable = own(files.filter(({ mode }) => mode === '100755'));
-  const everything = () => Promise.resolve(files.map(({ path }) => path));
-  const sources = await readSources({ prefix, tracked, executable, everything, read });
-  const committed = (await read(posix.join(prefix, RECIPE), RECIPE_LIMIT_BYTES))?.toString('utf8') ?? null;
-  return { ref, commit, prefix, tracked, ...sources, committed };
-}
-
 async function obstaclesOf(
   { context, isKnown }: DraftDeps,
   { target, recipe, missing, servers = [], directories: [state] }: ReadSource,
@@ -185,8 +161,7 @@ async function obstaclesOf(
     found.push(refusal('target-name-taken', `The database server ${left} exists already.`, { remedy: rest }));
   }
   // A service's name must not expose existing data, such as /srv/www. A root granted earlier was empty then.
-  const inside = state === undefined ? [] : await readdir(state).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
-  if (inside.length > 0 && state !== stateRootIn(replaced, file)) {
+  if (state !== undefined && !(await isUnused(state)) && state !== stateRootIn(replaced, file)) {
     const rest = `${remedy} To run on that data, use idunn init.`;
     found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
   }

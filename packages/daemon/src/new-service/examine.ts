@@ -21,6 +21,7 @@ import {
 } from '@idunn/init';
 import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
+import { onPage } from './remedies.ts';
 import { tasksOf } from './tasks.ts';
 import { withVariables } from './variables.ts';
 
@@ -106,7 +107,6 @@ export function examine(asked: Examination): Answer<Examined> {
           : `${user.name}, as the daemon`,
     Data: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
     Backups: kept.length === 0 ? '' : DAILY_BACKUPS,
-    Address: `127.0.0.1:${port} on the machine`,
   };
   const { optional = [], ...needs } = service === null ? { servers: [] } : needsOf(service, asked);
   const linked = needs.servers.flatMap((one) => one.variables.map((name) => ({ name, value: '', secret: false })));
@@ -154,7 +154,7 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const wished = givenNames(wishes).some(namesServer) ? false : undefined;
   const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
   let proposed = proposeAlone(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
-  // The first `up` finds a public key in its trial. The page runs none, so it asks for the key.
+  // The first `up` finds a public key in its trial. The page may run none, so it asks for the key.
   const keys = proposed.ok ? proposed.value.doubts.flatMap(publicKeyOf) : [];
   if (recipe) {
     const own = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
@@ -206,15 +206,3 @@ function fallbackText(recipe: string, path: string): string {
   const value = isLiteral ? `'''\n${recipe}'''` : quoted(recipe);
   return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${value}\n`;
 }
-
-/** Rewrites a remedy that names a flag of `idunn init` to name the page's field. */
-const onPage = (remedy: string): string =>
-  remedy
-    .replace(/^Give the command: .* -- /, 'Fill in “Start command”, for example ')
-    .replace(/^Run init once for each: idunn init --repository/, 'Name one in “Directory”, such as')
-    .replace(/^Use --tcp for another protocol, or --health \/PATH for/, 'Fill in “Health path” with')
-    .replace('with --health /PATH', 'in “Health path”')
-    .replace('its state with --state.', 'its database in “Data to keep”.')
-    .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“Data to keep”')
-    .replace(': idunn init -- ', ' in “Start command”: ')
-    .replace('run idunn init again', 'check again');

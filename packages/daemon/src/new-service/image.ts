@@ -74,10 +74,7 @@ export async function draftImage(
   const grants = {
     Image: image,
     Data: kept ? `keeps ${kept}, and backs it up ${DAILY_BACKUPS}` : 'none: name a directory to keep in “Volumes”',
-    Address:
-      service.protocol === null
-        ? 'none: the image names no port'
-        : `127.0.0.1:${port} on the machine, to port ${inside} of the container`,
+    Port: service.protocol === null ? 'none: the image names no port' : `${inside} of the container`,
   };
   return ok({
     target,

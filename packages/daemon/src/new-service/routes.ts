@@ -6,15 +6,12 @@ import { isInvited, isSession } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ServerAdditions } from '../servers/add.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';
+import { readAddition } from './addition.ts';
 import type { DraftDeps, draftService } from './draft.ts';
 
 const WAITING_LIMIT = 8;
-const ENTRIES_LIMIT = 500;
 /** `idunn add` sends the work tree's recipe along. */
 const WITH_RECIPE_LIMIT_BYTES = 524_288;
-const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
-
-type EntryFields = Partial<Record<'outcome' | 'digest' | 'phase' | 'transaction', string>>;
 
 const draft: typeof draftService = async (...request) => (await import('./draft.ts')).draftService(...request);
 
@@ -23,19 +20,7 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
     (await parts.engine.target(target)) !== null || whereElse(parts, target) !== null;
   async function unproven(target: string): Promise<string | null> {
     if ((await parts.engine.target(target))?.transaction || whereElse(parts, target) !== null) return null;
-    // Adding a server edits the binding too. Each such edit leads from one digest to the next.
-    const edits: { before?: string; digest?: string }[] = [];
-    const entries = await parts.history({ subject: target, limit: ENTRIES_LIMIT });
-    const bodies = entries.map(({ body }) => body as EntryFields);
-    const removals = bodies.flatMap(({ phase, transaction }) => (phase === 'removing' ? [transaction] : []));
-    for (const { kind, body } of entries) {
-      const { outcome, digest = null, transaction } = body as EntryFields;
-      if (kind === 'server.added') edits.unshift(body as object);
-      if (kind === 'binding.granted')
-        return edits.reduce((now, one) => (one.before === now && one.digest) || null, digest);
-      if (kind === 'transaction.outcome' && !FAILED.has(outcome) && !removals.includes(transaction)) return null;
-    }
-    return null;
+    return (await readAddition(parts, target))?.digest ?? null;
   }
   const turns = new Turns();
   let waiting = 0;
@@ -63,6 +48,10 @@ export function newServiceRoutes(server: FastifyInstance, parts: ApiParts, knows
       { ...body, app: params.target, by: await by() },
     ];
     return inTurn((deps) => addServer({ ...deps, parts, additions, turns }, request));
+  });
+  serve('lookAtRepository', {}, async ({ body, signal, request }) => {
+    const { lookAtRepository } = await import('./repository.ts');
+    return inTurn((deps) => lookAtRepository({ ...deps, isInvited: isInvited(request) }, body, signal));
   });
   serve('draftService', {}, ({ body, signal, request }) =>
     inTurn(async (deps) => {

@@ -154,10 +154,15 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
     Object.keys(body['credentials'] ?? {}).join() === 'text' ? 'operate' : null,
   ),
   'POST /v1/offsite/backups': only('reason'),
+  'POST /v1/services/look': only('origin branch directory login hostKey'),
+  // These serve only what the page has added. The daemon takes the recipe and its corrections from no request.
+  'GET /v1/targets/:target/first': 'operate',
+  'POST /v1/targets/:target/first': only('settings variables trial reason'),
+  'POST /v1/targets/:target/first/trial': only('reason'),
   'POST /v1/services/draft': 'operate',
   'POST /v1/services': 'operate',
   // A compose file may hold passwords. Neither call gives or uses a grant that reaches the machine.
-  'POST /v1/projects': only('target text envText website adds reason'),
+  'POST /v1/projects': only('target text repository envText variables website health adds reason'),
   'GET /v1/targets/:target/project/files': 'operate',
   'POST /v1/targets/:target/project/files': only('commit texts reason'),
   'POST /v1/services/delete': only('target reason'),

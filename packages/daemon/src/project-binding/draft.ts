@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
-import type { DraftProjectRequest, ProjectSettings } from '@idunn/client';
+import type { ProjectSettings } from '@idunn/client';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { boundSecrets, parseBinding } from '@idunn/release';
 import type { ApiReply } from '../api/serve.ts';
@@ -11,7 +11,7 @@ import { readRecord } from '../records.ts';
 import { type ProjectDeps, settingsOf } from './change.ts';
 import { projectMachine } from './machine.ts';
 import { DRAFT_LINE } from './stage.ts';
-import { draftText } from './text.ts';
+import { draftText, type ProjectDraft } from './text.ts';
 
 const fileOf = ({ context }: ProjectDeps, target: string): string =>
   join(context.fleet.directory, 'bindings', `${target}.toml`);
@@ -22,7 +22,7 @@ const textOf = (file: string): Promise<string | null> => readFile(file, 'utf8').
 export async function draftProject(
   deps: ProjectDeps,
   target: string,
-  request: DraftProjectRequest,
+  request: ProjectDraft,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Outcome<ProjectSettings>> {

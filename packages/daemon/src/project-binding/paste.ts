@@ -1,21 +1,22 @@
-// A compose file that was pasted into the page. It takes the steps of a first `idunn up`, in one request.
-import { readdir } from 'node:fs/promises';
+// A Compose project that is added in the page. It takes the steps of a first `idunn up`, in one request.
 import type { Requester } from '@idunn/authority';
-import { isPlainValue, isStorable, portsOf, readEnvFile, websiteChoices } from '@idunn/init';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
+import { hasOnlyHelpers, isPlainValue, isStorable, portsOf, readEnvFile, websiteChoices } from '@idunn/init';
+import { digestBytes, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { changeVariablesRequest, type PasteProjectRequest, type ProjectSurvey } from '@idunn/schemas';
 import { readBody } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
+import { recordGrant } from '../new-service/add.ts';
+import { isUnused } from '../new-service/unused.ts';
 import { readRecord } from '../records.ts';
 import { changeProject, type ProjectDeps } from './change.ts';
 import { discardProject, draftProject } from './draft.ts';
-import { storeTexts } from './stored-files.ts';
+import { openPageSource, type PageSource } from './page-source.ts';
 
 const DISCARD_MS = 60_000;
+const ONLY_HELPERS = 'This file has only databases and helpers. To run the app itself, change “Run with”.';
 
-type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'>;
+type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'> & { readonly isInvited: boolean };
 type Pasted = Outcome<ApiReply<'pasteProject'>>;
 
 const taken = (reason: string): Outcome<never> =>
@@ -31,11 +32,13 @@ export async function pasteProject(
   await deps.context.fleet.read();
   // Even a draft is somebody else's: an `idunn up` may be waiting for an answer.
   if (deps.context.fleet.last.targets.includes(target)) return taken(`There is a service ${target}.`);
-  const drafted = await draftProject(deps, target, { commit: SNAPSHOT_ROOT }, by, signal);
+  const source = await openPageSource(deps, request, by, signal);
+  if (!source.ok) return source;
+  const drafted = await draftProject(deps, target, source.value.draft, by, signal);
   if (!drafted.ok) return drafted;
   let pasted: Pasted | undefined;
   try {
-    pasted = (await whyUsedBefore(deps, target)) ?? (await fillDraft(deps, request, by, signal));
+    pasted = (await whyUsedBefore(deps, target)) ?? (await fillDraft(deps, request, source.value, by, signal));
     return pasted;
   } finally {
     // The request's own signal has aborted if the browser is gone.
@@ -48,20 +51,20 @@ export async function pasteProject(
 async function whyUsedBefore({ context }: ProjectDeps, target: string): Promise<Outcome<never> | null> {
   if ((await readRecord(context.store, 'target', target)) !== null) return taken(`There was a service ${target}.`);
   const root = context.fleet.last.fleet.bindings.get(target)?.binding.state?.root;
-  const inside = root === undefined ? [] : await readdir(root).catch(({ code }) => (code === 'ENOENT' ? [] : [code]));
-  return inside.length === 0 ? null : taken(`${root} is there already, and not empty.`);
+  return root === undefined || (await isUnused(root)) ? null : taken(`${root} is there already, and not empty.`);
 }
 
 async function fillDraft(
   deps: PasteDeps,
-  { target, text, envText = '', website: wanted, adds = false }: PasteProjectRequest,
+  request: PasteProjectRequest,
+  source: PageSource,
   by: Requester,
   signal: AbortSignal,
 ): Promise<Pasted> {
-  const empty = { target, commit: SNAPSHOT_ROOT, files: [] };
-  const commit = await storeTexts(deps, empty, [{ path: 'compose.yaml', text }], signal);
+  const { target, website: wanted, health, adds = false } = request;
+  const commit = await source.send();
   if (!commit.ok) return commit;
-  const stored = await storeVariables(deps, target, envText, by);
+  const stored = await storeVariables(deps, request, by);
   if (!stored.ok) return stored;
   const survey = async (): Promise<Outcome<ProjectSurvey>> => {
     await deps.context.fleet.read();
@@ -69,18 +72,35 @@ async function fillDraft(
   };
   const first = await survey();
   if (!first.ok) return first;
-  const website = wanted === 'none' ? null : (wanted ?? likeliestWebsite(first.value));
+  // The running container of a lone Dockerfile tells its port.
+  const likeliest = source.draft.dockerfile === undefined ? likeliestWebsite(first.value) : 'app';
+  const website = wanted === 'none' ? null : (wanted ?? likeliest);
   const why = whyIncomplete(first.value, website);
   if (why !== null) return why;
   const avoid = portsOf(first.value.services).flatMap(({ published }) => published?.port ?? []);
-  const routed = await changeProject(deps, target, website === null ? {} : { website, route: { avoid } }, by);
+  const routed = await changeProject(deps, target, website === null ? {} : { website, health, route: { avoid } }, by);
   // The route replaces the website's own port, which then needs no grant.
   const second = routed.ok ? await survey() : routed;
   if (!second.ok) return second;
   const added = adds ? await changeProject(deps, target, { grants: ['root'], completes: true }, by) : second;
   if (!added.ok) return added;
+  if (adds) {
+    const digest = digestBytes(deps.context.fleet.last.fleet.bindings.get(target)?.document.text ?? '');
+    await recordGrant(deps.context, by, {
+      kind: 'binding.granted',
+      subject: target,
+      body: { commit: commit.value, digest },
+    });
+  }
+  const lacksApp = request.repository !== undefined && hasOnlyHelpers(second.value.services);
+  const warnings = [...second.value.warnings, ...(lacksApp ? [ONLY_HELPERS] : [])];
   const neededGrants = second.value.neededGrants.filter(({ grant }) => grant !== 'root');
-  return ok({ schema: 'idunn.pasted-project/v1', target, website, survey: { ...second.value, neededGrants } });
+  return ok({
+    schema: 'idunn.pasted-project/v1',
+    target,
+    website,
+    survey: { ...second.value, neededGrants, warnings },
+  });
 }
 
 function likeliestWebsite({ template, services }: ProjectSurvey): string | null {
@@ -91,7 +111,10 @@ function likeliestWebsite({ template, services }: ProjectSurvey): string | null 
 function whyIncomplete(survey: ProjectSurvey, website: string | null): Outcome<never> | null {
   const invalid = (reason: string, remedy: string) => refused(refusal('compose-invalid', reason, { remedy }));
   const required = survey.unsetVariables.flatMap((one) => (one.required ? one.name : []));
-  if (required.length > 0) return invalid(`The file needs ${required.join(', ')}.`, 'Add the values to “Variables”.');
+  if (required.length > 0) {
+    const more = { remedy: 'Fill in the values.', detail: { asked: required } };
+    return refused(refusal('compose-invalid', `The file needs ${required.join(', ')}.`, more));
+  }
   const file = survey.missingFiles.find(({ use }) => use !== 'env_file');
   if (file !== undefined) return invalid(`The file needs ${file.path}.`, 'Run idunn up in a folder that has it.');
   const names = survey.services.map(({ name }) => name);
@@ -100,18 +123,27 @@ function whyIncomplete(survey: ProjectSurvey, website: string | null): Outcome<n
   return invalid(`${website} names no container.`, `In “Website”, name one of ${names.join(', ')}.`);
 }
 
-async function storeVariables(deps: PasteDeps, target: string, text: string, by: Requester): Promise<Outcome<unknown>> {
+async function storeVariables(
+  deps: PasteDeps,
+  { target, envText = '', variables = [] }: PasteProjectRequest,
+  by: Requester,
+): Promise<Outcome<unknown>> {
   let pairs: readonly (readonly [string, string])[];
   try {
-    pairs = [...readEnvFile('“Variables”', text)].filter((pair) => isStorable(...pair));
+    pairs = [...readEnvFile('“Variables”', envText)].filter((pair) => isStorable(...pair));
   } catch (error) {
     return refused(refusal('secret-input-invalid', messageOf(error), { remedy: 'Correct that line.' }));
   }
-  if (pairs.length === 0) return ok(null);
+  const all = [
+    ...pairs.map(([name, value]) => ({ name, value, secret: !isPlainValue(name, value) })),
+    ...variables.filter(({ name, value }) => isStorable(name, value)),
+  ];
+  if (all.length === 0) return ok(null);
+  const latest = [...new Map(all.map((one) => [one.name, one])).values()];
   const request = readBody(changeVariablesRequest, {
-    variables: pairs.map(([name, value]) => ({ name, value })),
+    variables: latest.map(({ name, value }) => ({ name, value })),
     secret: true,
-    plain: pairs.filter((pair) => isPlainValue(...pair)).map(([name]) => name),
+    plain: latest.flatMap(({ name, value, secret }) => (secret && value !== '' ? [] : name)),
   });
   return request.ok ? deps.variables.change(target, request.value, by, true) : request;
 }

@@ -2,6 +2,7 @@ import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { whereElse } from '../api/region-routes.ts';
+import { isInvited } from '../api/requester.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
 import type { ProjectDeps } from './change.ts';
 import { projectStage } from './stage.ts';
@@ -9,8 +10,8 @@ import { projectStage } from './stage.ts';
 const WITH_TEXTS_LIMIT_BYTES = 1_048_576;
 
 /**
- * These routes write the operator's grants. So no tenant or restricted key may call them, and the page only pastes,
- * reads and edits a file (I11).
+ * These routes write the operator's grants. So no tenant or restricted key may call them, and the page only adds a
+ * project, and reads and edits a pasted file (I11).
  */
 export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const turns = new Turns();
@@ -41,11 +42,12 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
   serve('changeProject', { knows }, ({ params, body, by }) =>
     inTurn(async (deps) => (await import('./change.ts')).changeProject(deps, params.target, body, await by())),
   );
-  serve('pasteProject', { bodyLimit: WITH_TEXTS_LIMIT_BYTES }, async ({ body, by, signal }) => {
+  serve('pasteProject', { bodyLimit: WITH_TEXTS_LIMIT_BYTES }, async ({ body, by, signal, request }) => {
     const elsewhere = whereElse(parts, body.target);
     if (elsewhere !== null) return refused(elsewhere);
     const { pasteProject } = await import('./paste.ts');
-    return inTurn(async (deps) => pasteProject({ ...deps, variables: parts.variables }, body, await by(), signal));
+    const more = { variables: parts.variables, isInvited: isInvited(request) };
+    return inTurn(async (deps) => pasteProject({ ...deps, ...more }, body, await by(), signal));
   });
   const stored = () => import('./stored-files.ts');
   serve('readProject', { knows }, ({ params, signal }) =>

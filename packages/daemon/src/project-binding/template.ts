@@ -14,10 +14,14 @@ import {
   withVariable,
 } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import { addressOf } from '../domains/host-variables.ts';
+import { visitedAddressOf } from '../domains/host-variables.ts';
 import { readRecord } from '../records.ts';
 
-function withTemplateVariables(bound: BindingDocument, { generated, addresses }: TemplateRequest): string {
+function withTemplateVariables(
+  bound: BindingDocument,
+  { generated, addresses }: TemplateRequest,
+  server?: string,
+): string {
   const { environment, secret } = bound.binding;
   let { text } = bound.document;
   for (const name of generated.filter((one) => !Object.hasOwn(environment, one))) {
@@ -25,7 +29,7 @@ function withTemplateVariables(bound: BindingDocument, { generated, addresses }:
     text = withVariable(text, name, { secret: name });
   }
   for (const [name, path] of Object.entries(addresses).filter(([one]) => !Object.hasOwn(environment, one)))
-    text = withVariable(text, name, { text: addressValue(name, addressOf(bound) + path) });
+    text = withVariable(text, name, { text: addressValue(name, visitedAddressOf(bound, server) + path) });
   return text;
 }
 
@@ -34,6 +38,7 @@ export async function planWithTemplate<T>(
   { fleet }: Pick<DaemonContext, 'fleet'>,
   target: string,
   plan: () => Promise<Outcome<T>>,
+  serverOf: (binding: Binding) => Promise<{ readonly address: string } | undefined>,
 ): Promise<Outcome<T>> {
   const planned = await plan();
   const request = planned.ok ? null : templateRequestIn(planned.refusal);
@@ -41,7 +46,7 @@ export async function planWithTemplate<T>(
   await fleet.read();
   const bound = fleet.last.fleet.bindings.get(target);
   if (bound === undefined) return planned;
-  const text = withTemplateVariables(bound, request);
+  const text = withTemplateVariables(bound, request, (await serverOf(bound.binding))?.address);
   const parsed = parseBinding(text, bound.document.file);
   const written = parsed.ok ? await rewriteBinding(bound, text) : parsed;
   return written.ok ? plan() : written;

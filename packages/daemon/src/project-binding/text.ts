@@ -5,8 +5,17 @@ import { type BindingDocument, type ListenAddress, withSetting } from '@idunn/re
 import { tomlOf } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
 
+/** With `originLines`, the commits come from a Git server. */
+export type ProjectDraft = DraftProjectRequest & { readonly originLines?: readonly string[] };
+
+const PUSHED_SOURCE = [
+  '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and deploy_on_push.',
+  '[source]',
+  'push = true',
+];
+
 /** A draft grants nothing, so it cannot be deployed. */
-export function draftText(target: string, request: DraftProjectRequest, stateRoot: string): string {
+export function draftText(target: string, request: ProjectDraft, stateRoot: string): string {
   const { commit, files = [], dockerfile, profiles = [] } = request;
   const lines = [
     '# Written by idunn up. All fields: docs/reference/binding.md.',
@@ -14,9 +23,7 @@ export function draftText(target: string, request: DraftProjectRequest, stateRoo
     `target = ${quoted(target)}`,
     ...(request.machine === undefined ? [] : [`node = ${quoted(request.machine)}`]),
     '',
-    '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and deploy_on_push.',
-    '[source]',
-    'push = true',
+    ...(request.originLines === undefined ? PUSHED_SOURCE : ['[source]', ...request.originLines]),
     `minimum_revision = ${quoted(commit)}`,
     '',
     `# Backups: ${DAILY_BACKUPS}. idunn offsite init sends them off this machine.`,

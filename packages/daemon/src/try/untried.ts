@@ -10,7 +10,7 @@ export type WhyUntried = (
 ) => Promise<Outcome<never> | null>;
 
 /**
- * Refuses a service's first deployment while it has guesses that no trial has confirmed. Only the command can judge a
+ * Refuses a service's first deployment while it has guesses that no trial has confirmed. The caller judges the
  * trial. It is refused before a transaction begins, so nothing is stored, and a new daemon asks for a new trial.
  */
 export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseService): WhyUntried {

@@ -34,6 +34,10 @@ export const isDockerfile = (path: string): boolean => DOCKERFILES.test(path);
 export const pathsOf = ({ files, dockerfile }: FoundProjectFiles): readonly string[] =>
   dockerfile === undefined ? files : [dockerfile];
 
+/** The files as a binding names them. */
+export const settingOfFiles = ({ files, dockerfile, isImplied }: FoundProjectFiles) =>
+  dockerfile === undefined ? { files: isImplied ? [] : [...files] } : { dockerfile };
+
 /** Compose resolves relative paths, and looks for `.env`, beside the first file. */
 export const besideProject = (project: FoundProjectFiles, name: string): string =>
   posix.join(posix.dirname(pathsOf(project)[0] ?? '.'), name);

@@ -42,14 +42,22 @@ export function messageFindings(start: TrialStart): readonly TrialFinding[] {
   return [...missingVariables(start, errors), ...missingTables(start, errors), ...missingAssets(start, errors)];
 }
 
-function missingVariables(start: TrialStart, errors: string): readonly TrialFinding[] {
-  const given = start.recipe.service?.required_environment ?? [];
+/** The variables whose absence an app's output complains of. Without its sources, a name needs an underscore. */
+export function missingVariablesIn(
+  errors: string,
+  isVariable = (name: string): boolean => name.includes('_'),
+): readonly string[] {
   const named = [...errors.matchAll(NAMED)].map((match) => (match.slice(1).find(Boolean) ?? '').toUpperCase());
   // A traceback quotes source lines, which are indented by four, and a warning has not stopped the app.
   const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
   const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, '').replaceAll(ALTERNATIVES, ''));
-  const mentioned = namesIn(plain, /./).filter((name) => mayBeVariable(start, name));
-  const missing = [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
+  const mentioned = namesIn(plain, /./).filter((name) => isVariable(name));
+  return [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
+}
+
+function missingVariables(start: TrialStart, errors: string): readonly TrialFinding[] {
+  const given = start.recipe.service?.required_environment ?? [];
+  const missing = missingVariablesIn(errors, (name) => mayBeVariable(start, name));
   // An app may check the form of a value, so a failed start is tried again with likely ones.
   const placeholders = errors === '' ? [] : start.seen.placeholders.filter((name) => name === name.toUpperCase());
   // A name that the errors still mention with a value was not the cause, so its finding stays.

@@ -38,6 +38,14 @@ export interface TrialResult {
   readonly buildFailure?: TrialObservation['buildFailure'];
 }
 
+/** The deployment itself notices an app that does not start, but not one that loses data or is unsafe. */
+const UNNOTICED = /^(?:writes |debug$|public key$)/;
+/** This machine, caller or daemon can never do a trial. After any other refusal, the next `up` may. */
+export const NO_TRIAL_HERE = /^(?:feature-not-yet-supported|operator-only|request-invalid|sandbox-|bubblewrap-)/;
+
+export const unsafeIn = ({ findings }: TrialResult): readonly TrialFinding[] =>
+  findings.filter(({ kind, id }) => kind === 'fault' && UNNOTICED.test(id));
+
 type Tried = TrialResult['corrections'][number] & { readonly id: string };
 type Judged = { readonly seen: TrialObservation; readonly findings: readonly TrialFinding[] };
 

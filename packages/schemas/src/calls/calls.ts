@@ -52,9 +52,15 @@ const deployments = {
     query: 'batchQuery',
   }),
   cancelBatch: post('/v1/batches/:id/cancel', 'Cancel a batch', 'batchCancelRequest', 'batchAnswer'),
+  lookAtRepository: post('/v1/services/look', 'The ways to run a repository', 'repositoryWishes', 'repositoryLook'),
   draftService: post('/v1/services/draft', 'Draft the files of a new service', 'serviceWishes', 'serviceDraft'),
   addService: post('/v1/services', 'Write the binding of a draft', 'addServiceRequest', 'serviceDraft'),
   deleteService: post('/v1/services/delete', 'Undo that, if it never served', 'deleteServiceRequest', 'serviceDeleted'),
+  getFirstDeployment: get('/v1/targets/:target/first', 'What a new service lacks to go live', 'firstDeployment'),
+  correctFirst: post('/v1/targets/:target/first', 'Correct a new service', 'correctFirstRequest', 'firstDeployment'),
+  tryFirst: post('/v1/targets/:target/first/trial', 'Find its corrections', 'tryFirstRequest', 'firstTrialEvent', {
+    as: 'application/x-ndjson',
+  }),
   listServers: get('/v1/targets/:target/servers', 'The database servers of an app', 'serverList'),
   addServer: post(
     '/v1/targets/:target/servers',
@@ -147,7 +153,7 @@ const deployments = {
     'changeProjectRequest',
     'projectSettings',
   ),
-  pasteProject: post('/v1/projects', 'Check or add a pasted compose file', 'pasteProjectRequest', 'pastedProject'),
+  pasteProject: post('/v1/projects', 'Check or add a Compose project', 'pasteProjectRequest', 'pastedProject'),
   readProject: get('/v1/targets/:target/project/files', 'The files of a project without a repository', 'storedProject'),
   editProject: post(
     '/v1/targets/:target/project/files',

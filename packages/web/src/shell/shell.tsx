@@ -8,15 +8,16 @@ import { followFleet, useConnection, useFleet } from '../live/index.ts';
 import { Boundary } from './boundary.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { useTab } from './tab.ts';
-import { SERVICE, VIEWS } from './views.ts';
+import { FIRST_DEPLOYMENT, SERVICE, VIEWS } from './views.ts';
 
 /** `account` is shown at the foot of the sidebar. */
 export function Shell({ account }: { readonly account?: ReactNode }) {
   const [path] = useLocation();
   const [, service] = useRoute(SERVICE);
+  const [, added] = useRoute(FIRST_DEPLOYMENT);
   const fleet = useFleet();
   const { state } = useConnection();
-  const trouble = useTab(service?.target ?? VIEWS.find((view) => view.path === path)?.title ?? 'Not found');
+  const trouble = useTab((service ?? added)?.target ?? VIEWS.find((view) => view.path === path)?.title ?? 'Not found');
   const main = useRef<HTMLElement>(null);
   const shown = useRef(path);
   const [query] = useSearchParams();

@@ -46,10 +46,16 @@ export const SECTIONS = [
   },
 ];
 
+export const FIRST_DEPLOYMENT = '/new/:target';
 export const SERVICE = '/services/:target';
 
 export const VIEWS = [
   ...SECTIONS,
   { path: SERVICE, title: 'Service', View: lazy(() => import('../views/service/service.tsx')) },
+  {
+    path: FIRST_DEPLOYMENT,
+    title: 'New service',
+    View: lazy(() => import('../views/first-deployment/first-deployment.tsx')),
+  },
   { path: '/new', title: 'New service', View: lazy(() => import('../views/new-service/new-service.tsx')) },
 ];

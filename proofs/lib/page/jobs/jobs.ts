@@ -47,5 +47,6 @@ export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJo
   settings: () => import('./settings.ts'),
   configure: () => import('./configure.ts'),
   data: () => import('./data.ts'),
+  first: () => import('./first.ts'),
   new: () => import('./new.ts'),
 };

@@ -20,17 +20,20 @@ export interface LookRequest {
   readonly origin: string;
   /** `null` means the default branch. */
   readonly ref: string | null;
+  /** A service whose binding names this origin, and whose credential is used. */
+  readonly target?: string;
   /** The only credential that the origin gets. */
   readonly login?: Omit<PrivateOrigins, 'ssh'> | undefined;
 }
 
-/** Reads the head of an origin that no binding names yet. */
+/** Reads the head of an origin, which no binding needs to name. */
 export async function lookAt<T>(
   git: Git,
   {
     origin,
     ref: wanted,
     login,
+    target = 'SERVICE',
     directory,
     ssh,
   }: LookRequest & { directory: string; ssh: PrivateOrigins['ssh'] | undefined },
@@ -44,10 +47,7 @@ export async function lookAt<T>(
     ref = found.value;
     return fetchHead(connected, directory, { origin, ref }, signal, url);
   };
-  const fetched = await visitOrigin(
-    { git, target: 'SERVICE', origin, fetch, signal },
-    login && ssh && { ...login, ssh },
-  );
+  const fetched = await visitOrigin({ git, target, origin, fetch, signal }, login && ssh && { ...login, ssh });
   if (!fetched.ok) return fetched;
   const repository = { git, directory, signal };
   const asked = { head: HEAD, commit: null, minimumRevision: null, recipePath: null };

@@ -77,7 +77,7 @@ export interface GitSourceOptions {
 export interface GitSource extends SourcePort, PushPort {
   /** The current reader, after checking that it can reach the object caches. */
   reader(signal: AbortSignal): Promise<Outcome<Reader>>;
-  /** Shows the head of an origin without a binding. One call at a time: all share one object cache. */
+  /** Shows the head of an origin without a binding. The calls take turns, because all share one object cache. */
   look<T>(asked: LookRequest, use: (view: CommitView) => Promise<T>, signal: AbortSignal): Promise<Outcome<T>>;
   heads(request: HeadsRequest, signal: AbortSignal): Promise<Outcome<ReadonlyMap<string, string>>>;
   /** Writes the commits that were last fetched for a target into a Git bundle. `absent`: there is no cache of them. */
@@ -105,7 +105,6 @@ export function createGitSource(options: GitSourceOptions): GitSource {
   let lastListings: { readonly tree: string; readonly listings: readonly Listing[] } | null = null;
 
   const knownDirectories = new Map<string, KnownDirectories>();
-  /** All looks share one cache, so they take turns. */
   const looks = new Turns();
   let lookedAt: string | null = null;
   const descent = new Descent();
@@ -375,7 +374,8 @@ export function createGitSource(options: GitSourceOptions): GitSource {
           const directory = directoryOf('_look');
           if (lookedAt !== asked.origin) await removeTree(directory);
           lookedAt = asked.origin;
-          return lookAt(git, { ...asked, directory, ssh: options.privateOrigins?.ssh }, use, signal);
+          const login = asked.target === undefined ? asked.login : options.privateOrigins;
+          return lookAt(git, { ...asked, login, directory, ssh: options.privateOrigins?.ssh }, use, signal);
         }),
       ),
     ...pushes.port,

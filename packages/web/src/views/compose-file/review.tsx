@@ -1,12 +1,12 @@
 import type { PastedProject } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 
-function reveal(section: HTMLElement | null): void {
-  section?.scrollIntoView({ block: 'nearest' });
-}
-
-/** Shows what Compose has read in a pasted file. `children` is the button that adds the service. */
-export function Review({ project, children }: Readonly<{ project: PastedProject; children: ReactNode }>) {
+/** Shows what Compose has read. `children` is the form that adds the service. */
+export function Review({
+  project,
+  isPasted,
+  children,
+}: Readonly<{ project: PastedProject; isPasted: boolean; children: ReactNode }>) {
   const { services, volumes, unsetVariables, neededGrants, warnings, template, plainProjects = [] } = project.survey;
   const generated = template?.generated ?? [];
   const facts = Object.entries({
@@ -17,7 +17,7 @@ export function Review({ project, children }: Readonly<{ project: PastedProject;
     'Not set': unsetVariables.map(({ name }) => name),
   }).filter(([, values]) => values.length > 0);
   return (
-    <section className="card stack" ref={reveal}>
+    <section className="card stack">
       <h2>How {project.target} will run</h2>
       <dl className="facts">
         {facts.map(([what, values]) => (
@@ -28,10 +28,8 @@ export function Review({ project, children }: Readonly<{ project: PastedProject;
         ))}
       </dl>
       {generated.length > 0 && <p>The page never shows a secret. If you log in with one, set it in “Variables” now.</p>}
-      {services.some(({ image }) => image === null) && (
-        <p className="notice warn">
-          A pasted file brings no sources to build. For those, run idunn up in their folder.
-        </p>
+      {isPasted && services.some(({ image }) => image === null) && (
+        <p className="notice warn">A pasted file brings no sources to build. For those, choose “Git repository”.</p>
       )}
       {plainProjects.map(({ name }) => (
         <p key={name} className="notice warn">
@@ -46,7 +44,7 @@ export function Review({ project, children }: Readonly<{ project: PastedProject;
       ))}
       {neededGrants.length > 0 && (
         <div className="notice warn">
-          <p>The file reaches the machine. Only the command line can allow that, after you have added it here.</p>
+          <p>The file reaches the machine. Next, Idunn shows the command by which you allow that.</p>
           <ul>
             {neededGrants.map(({ grant, because }) => (
               <li key={grant}>{because}</li>

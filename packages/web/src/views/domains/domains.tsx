@@ -9,6 +9,7 @@ import { mayOperate, useSession } from '../../session.ts';
 import { Facts, type TabProps, Tag } from '../service/bits.tsx';
 import { AGAIN_MS, certificateText } from './certificate-text.ts';
 import { AddDomain, RemoveDomain, RemovePassword, SetPassword } from './dialogs.tsx';
+import { Reach } from './reach.tsx';
 import { Wildcards } from './wildcards.tsx';
 
 const STATES = {
@@ -18,7 +19,8 @@ const STATES = {
 };
 const DNS_TONES = { here: 'good', missing: 'bad', unknown: '' };
 
-export default function Domains({ status: { target }, version }: TabProps) {
+export default function Domains({ status, version }: TabProps) {
+  const { target } = status;
   const [turn, refresh] = useReducer((count: number) => count + 1, 0);
   const [dialog, setDialog] = useState<ReactNode>(null);
   const [change, setChange] = useState<RouteChange | null>(null);
@@ -88,6 +90,11 @@ export default function Domains({ status: { target }, version }: TabProps) {
           );
         })}
       </Section>
+      {domains.length === 0 && status.url && (
+        <Section title="Address">
+          <Reach status={status} list={answer.value} onDone={onDone} />
+        </Section>
+      )}
       {may && <Wildcards dnsRecord={dnsRecord} onChange={refresh} />}
       <Section title="Password" hint="Keeps a site private: browsers ask for it before they show anything.">
         {password && (

@@ -1,5 +1,5 @@
-const ALL_ADDRESSES = /(?<=:\/\/)(?:0\.0\.0\.0|\[::\])(?=[:/]|$)/;
-const LOOPBACK = /:\/\/(?:127\.|\[::1\])/;
+export const ALL_ADDRESSES = /(?<=:\/\/)(?:0\.0\.0\.0|\[::\])(?=[:/]|$)/;
+export const LOOPBACK = /:\/\/(?:127\.|\[::1\])/;
 const WILDCARD_OR_IN_CLUSTER = /:\/\/(?:\*|[^/]*\.svc(?:[:/]|$))/;
 
 /** Where a browser opens a service; `null` if it cannot. `host` is the browser's name for its machine, if known. */

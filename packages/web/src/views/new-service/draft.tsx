@@ -3,7 +3,7 @@ import { Fragment, type ReactNode } from 'react';
 import { Copy, Digest, Prose, Refusal } from '../../components/index.ts';
 import { PRODUCTS } from '../servers/add-server.ts';
 
-/** Shows the draft of a new service, problems first. `children` is the button that adds the service. */
+/** Shows the draft of a new service, problems first. `children` is the form that adds the service. */
 export function Draft({ draft, children }: { readonly draft: ServiceDraft; readonly children: ReactNode }) {
   const { target, ref, commit, recipe, binding, obstacles, faults, doubts, guesses, grants, servers = [] } = draft;
   return (
@@ -57,10 +57,9 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
         {commit && <FileText title="Build settings (commit this file to change them later)" {...recipe} />}
         <FileText title="Settings on the machine" {...binding} />
         <p className="muted">
-          Its code runs on your machine{commit && ' without a sandbox'}, so deploy only what you trust. To make it
-          public, add a domain afterwards.
+          Its code runs on your machine{commit && ' without a sandbox'}, so deploy only what you trust.
         </p>
-        <div className="row answers">{children}</div>
+        {children}
       </section>
     </>
   );

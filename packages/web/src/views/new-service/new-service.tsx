@@ -1,173 +1,171 @@
 import './new-service.css';
-import type { Answer, ServiceDraft, ServiceWishes } from '@idunn/client';
+import type { RepositoryLook } from '@idunn/client';
 import { type FormEvent, useEffect, useRef, useState } from 'react';
-import { useLocation, useSearchParams } from 'wouter';
-import { post } from '../../api.ts';
-import { newOperationId, useSubmit } from '../../components/form.tsx';
+import { useSearchParams } from 'wouter';
+import { useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { mayOperate, useSession } from '../../session.ts';
-import { Paste } from '../compose-file/paste.tsx';
-import { addServer, PRODUCTS } from '../servers/add-server.ts';
+import { Review } from '../compose-file/review.tsx';
 import { Draft } from './draft.tsx';
-import { DeployKey, Login, MoreFields, type SshKeys } from './fields.tsx';
+import {
+  AskedFields,
+  type AskedValues,
+  askedFor,
+  DeployKey,
+  Login,
+  MoreFields,
+  type SshKeys,
+  VariableFields,
+} from './fields.tsx';
+import { Launch } from './launch.tsx';
+import { PasteFields, RunWith, WebsiteField } from './project-fields.tsx';
+import { addChecked, type CheckedSource, checkForm } from './requests.ts';
 import { type ServiceSource, SourceChoice } from './source-choice.tsx';
-import { wishesOf } from './wishes.ts';
 
-/** The form of each service that this tab has added, to correct it after a failed deployment. */
+/** The form of each service that this tab has added, to change it after a failed deployment. */
 const added = new Map<string, FormData>();
 
-type CheckedForm = Readonly<{ wishes: ServiceWishes; draft: ServiceDraft; fields: FormData }>;
+type CheckedForm = CheckedSource & { readonly fields: FormData };
 
 export default function NewService() {
-  const [, navigate] = useLocation();
   const may = mayOperate(useSession());
   const again = useSearchParams()[0].get('again') ?? '';
   const [source, setSource] = useState<ServiceSource>(added.get(again)?.get('from') === 'image' ? 'image' : 'git');
+  return (
+    <div className="stack new-service">
+      <h1>New service</h1>
+      {!may && <p className="notice warn">Only an operator can add a service.</p>}
+      <SourceChoice chosen={source} onChange={setSource} />
+      <SourceForm key={source} source={source} again={again} may={may} />
+    </div>
+  );
+}
+
+function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; again: string; may: boolean }>) {
   const isImage = source === 'image';
   const [seen, setSeen] = useState<CheckedForm | null>(null);
-  const [asked, setAsked] = useState<NonNullable<ServiceDraft['asked']>>([]);
+  const [look, setLook] = useState<RepositoryLook | null>(null);
+  const [asked, setAsked] = useState<AskedValues>([]);
   const [ssh, setSsh] = useState<SshKeys>({});
-  const [step, setStep] = useState('');
   const [isEdited, setEdited] = useState(false);
-  const [checking, adding] = [useSubmit(), useSubmit()];
+  const checking = useSubmit();
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {
-    for (const [name, value] of [...(added.get(again) ?? []), ['target', again] as const]) {
+    const earlier = added.get(again)?.get('from') === source ? added.get(again) : undefined;
+    for (const [name, value] of [...(earlier ?? []), ['target', again] as const]) {
       const field = form.current?.elements.namedItem(name) as HTMLInputElement | null;
       if (field && typeof value === 'string') field.value = value;
     }
-    if (added.has(again)) form.current?.requestSubmit();
+    if (earlier) form.current?.requestSubmit();
   }, [again]);
-  useEffect(
-    () => void (seen && form.current?.nextElementSibling?.scrollIntoView({ block: 'nearest' })),
-    [seen, adding.refusal],
-  );
+  useEffect(() => void (seen && form.current?.nextElementSibling?.scrollIntoView({ block: 'nearest' })), [seen]);
 
   async function check(event: FormEvent<HTMLFormElement>): Promise<void> {
     event.preventDefault();
     const fields = new FormData(event.currentTarget);
-    const wishes = wishesOf(fields);
     setEdited(false);
     setSeen(null);
-    setStep('');
-    const answer = await checking.submit(async () =>
-      wishes.ok ? post<ServiceDraft>('/v1/services/draft', wishes.value) : wishes,
-    );
-    if (!answer.ok) return setSsh({ ...ssh, ...(answer.refusal.detail as SshKeys) });
-    // A field stays once it is filled in, although the draft then asks no more.
-    const more = answer.value.asked?.filter(({ name }) => !asked.some((one) => one.name === name)) ?? [];
-    setAsked([...asked, ...more]);
-    if (wishes.ok && !answer.value.asked?.length) setSeen({ wishes: wishes.value, draft: answer.value, fields });
+    const answer = await checking.submit(() => checkForm(fields, setLook));
+    const detail = Object(answer.ok ? {} : answer.refusal.detail) as SshKeys & { asked?: string[] };
+    const needed =
+      answer.ok && answer.value.kind === 'service' ? (answer.value.draft.asked ?? []) : askedFor(detail.asked ?? []);
+    setSsh({ ...ssh, ...detail });
+    // A field stays once it is filled in, although the daemon then asks no more.
+    setAsked([...asked, ...needed.filter(({ name }) => !asked.some((one) => one.name === name))]);
+    if (answer.ok && needed.length === 0) setSeen({ ...answer.value, fields });
   }
 
-  async function deploy({
-    wishes,
-    fields,
-    draft: { digest, target, commit, servers = [] },
-  }: CheckedForm): Promise<Answer<unknown>> {
-    setStep('Adding…');
-    const written = await post('/v1/services', { wishes, digest });
-    if (!written.ok) return written;
-    added.set(target, fields);
-    for (const server of servers) {
-      setStep(`Starting ${PRODUCTS[server.kind]?.title}…`);
-      const started = await addServer(target, server);
-      if (!started.ok) return started;
-    }
-    const command = { kind: 'up', target, ref: commit || null, operationId: newOperationId() };
-    const begun = await post<{ transaction: string }>('/v1/commands', command);
-    // Without the form, the user has left the view meanwhile.
-    if (begun.ok && form.current) navigate(`/services/${target}?transaction=${begun.value.transaction}`);
-    return begun;
-  }
-
-  function changeSource(next: ServiceSource): void {
-    setSource(next);
+  function forgetSource(): void {
     setSeen(null);
+    setLook(null);
     setAsked([]);
     setSsh({});
   }
 
-  const { code = '', remedy = '' } = checking.refusal ?? {};
-  const isSaid = seen?.draft.recipe.committed === true;
-  const isBarred = seen !== null && seen.draft.faults.length + seen.draft.obstacles.length > 0;
-  const heading = (
-    <>
-      <h1>New service</h1>
-      {!may && <p className="notice warn">Only an operator can add a service.</p>}
-      <SourceChoice chosen={source} onChange={changeSource} />
-    </>
-  );
-  if (source === 'compose') {
-    return (
-      <div className="stack new-service">
-        {heading}
-        <Paste may={may} />
-      </div>
-    );
-  }
+  const { code = '', remedy = '', detail } = checking.refusal ?? {};
+  const isQuestion = code === 'source-host-key-unknown' || 'asked' in Object(detail);
+  const draft = seen?.kind === 'service' ? seen.draft : null;
+  const isProject = source === 'compose' || (look !== null && look.files.length > 0);
+  const isSaid = !isProject && draft?.recipe.committed === true;
   return (
-    <div className="stack new-service">
-      {heading}
+    <>
       <form ref={form} className="card stack" onSubmit={(event) => void check(event)} onChange={() => setEdited(true)}>
         <input type="hidden" name="from" value={source} />
-        <TextField
-          label={isImage ? 'Image name' : 'Repository URL'}
-          name="origin"
-          placeholder={isImage ? 'ghcr.io/acme/wiki:4' : 'https://github.com/acme/shop'}
-          onChange={() => changeSource(source)}
-          required
-        />
-        <TextField label="Name (optional)" name="target" placeholder={seen?.draft.target} disabled={isSaid} />
-        {ssh.deployKey ? (
-          <DeployKey {...ssh} />
+        {source === 'compose' ? (
+          <PasteFields />
         ) : (
-          <Login key={`${isImage}`} isImage={isImage} isOpen={code.endsWith('-denied')} />
+          <>
+            <TextField
+              label={isImage ? 'Image name' : 'Repository URL'}
+              name="origin"
+              placeholder={isImage ? 'ghcr.io/acme/wiki:4' : 'https://github.com/acme/shop'}
+              hint={isImage ? '' : 'It may have a compose file, a Dockerfile, or only the app’s code.'}
+              onChange={forgetSource}
+              required
+            />
+            <TextField label="Name (optional)" name="target" placeholder={(draft ?? look)?.target} disabled={isSaid} />
+            {ssh.deployKey ? <DeployKey {...ssh} /> : <Login isImage={isImage} isOpen={code.endsWith('-denied')} />}
+            <VariableFields />
+            <MoreFields
+              isImage={isImage}
+              isProject={isProject}
+              isSaid={isSaid}
+              isOpen={again !== '' || remedy.includes('“')}
+            />
+          </>
         )}
-        <MoreFields isImage={isImage} isSaid={isSaid} isOpen={again !== '' || remedy.includes('“')} />
+        {look && look.choices.length > 0 && <RunWith look={look} onChange={setLook} />}
+        {isProject && <WebsiteField />}
         {asked.length > 0 && !seen && (
           <p className="notice warn" role="status">
             The app needs these values to start.
           </p>
         )}
-        {asked.map(({ name, why, isSecret }) => (
-          <TextField
-            key={name}
-            label={name}
-            hint={why}
-            name={`${isSecret ? 'Secrets' : 'Variables'}:${name}`}
-            type={isSecret ? 'password' : 'text'}
-          />
-        ))}
-        {checking.refusal && code !== 'source-host-key-unknown' && <Refusal refusal={checking.refusal} />}
+        <AskedFields asked={asked} />
+        {checking.refusal && !isQuestion && <Refusal refusal={checking.refusal} />}
         <button
           type="submit"
           className={seen === null || isEdited ? 'primary' : ''}
-          disabled={!may || checking.isPending || adding.isPending}
+          disabled={!may || checking.isPending}
         >
           {checking.isPending ? 'Reading…' : seen ? 'Check again' : 'Continue'}
         </button>
       </form>
       <div className="stack" aria-live="polite">
-        {!seen && (
+        {seen ? (
+          <Checked seen={seen} isEdited={isEdited} />
+        ) : (
           <p className="muted">Next, Idunn shows how it would run the app. Nothing changes until you deploy.</p>
         )}
-        {seen && (
-          <Draft draft={seen.draft}>
-            {isEdited && <span className="muted">The form has changed: check again.</span>}
-            <button
-              type="button"
-              className="primary"
-              disabled={adding.isPending || isEdited || isBarred}
-              onClick={() => void adding.submit(() => deploy(seen))}
-            >
-              {adding.isPending ? step : `Deploy ${seen.draft.target}`}
-            </button>
-          </Draft>
-        )}
-        {step && adding.refusal && <Refusal refusal={adding.refusal} />}
       </div>
-    </div>
+    </>
   );
+}
+
+function Checked({ seen, isEdited }: Readonly<{ seen: CheckedForm; isEdited: boolean }>) {
+  const launch = (target: string, isWebsite: boolean, isBarred = false) => (
+    <>
+      {isEdited && <p className="notice warn">The form has changed: check again.</p>}
+      <Launch
+        target={target}
+        isWebsite={isWebsite}
+        disabled={isEdited || isBarred}
+        add={(report) => {
+          added.set(target, seen.fields);
+          return addChecked(seen, report);
+        }}
+      />
+    </>
+  );
+  if (seen.kind === 'project') {
+    const { project, request } = seen;
+    return (
+      <Review project={project} isPasted={request.repository === undefined}>
+        {launch(project.target, project.website !== null)}
+      </Review>
+    );
+  }
+  const { target, isWebsite = false, faults, obstacles } = seen.draft;
+  return <Draft draft={seen.draft}>{launch(target, isWebsite, faults.length + obstacles.length > 0)}</Draft>;
 }

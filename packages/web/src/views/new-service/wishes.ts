@@ -1,4 +1,5 @@
 import type { Answer, ServiceWishes } from '@idunn/client';
+import { looksSecret } from '@idunn/client/words';
 import { listIn, nameIn, textIn } from '../../components/typed.ts';
 
 /** Reads what people paste: a clone or pull command, an address without its scheme, or the page of a branch. */
@@ -17,16 +18,9 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
     Object.fromEntries(names.filter(text).map((name) => [name, /port$/i.test(name) ? Number(text(name)) : text(name)]));
   const isImage = text('from') === 'image';
   const words = [...text('start').matchAll(/(?:"[^"]*"|'[^']*'|\S)+/g)];
-  const given: NonNullable<ServiceWishes['variables']> = [];
-  for (const field of form.keys()) {
-    const [list, name] = field.split(':');
-    if (list !== 'Variables' && list !== 'Secrets') continue;
-    const read = name
-      ? ({ ok: true, value: text(field) ? [{ name, value: text(field) }] : [] } as const)
-      : readPasted(text(field), list);
-    if (!read.ok) return read;
-    given.push(...read.value.map((one) => ({ ...one, secret: list === 'Secrets' })));
-  }
+  const read = variablesIn(form);
+  if (!read.ok) return read;
+  const given = read.value;
   const slotted = given.filter(
     ({ value, secret }) => !isImage && !secret && /\{(?:port|host|state[^}]*)\}/.test(value),
   );
@@ -42,6 +36,26 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
     variables: given.filter((one) => !slotted.includes(one)),
   };
   return { ok: true, value };
+}
+
+export function variablesIn(form: FormData): Answer<NonNullable<ServiceWishes['variables']>> {
+  const given: NonNullable<ServiceWishes['variables']> = [];
+  for (const field of form.keys()) {
+    const [list, name] = field.split(':');
+    if (list !== 'Variables' && list !== 'Secrets') continue;
+    const read = name
+      ? ({ ok: true, value: textIn(form, field) ? [{ name, value: textIn(form, field) }] : [] } as const)
+      : readPasted(textIn(form, field), list);
+    if (!read.ok) return read;
+    // A field that was asked for by its name may get an address with a password.
+    given.push(
+      ...read.value.map((one) => ({
+        ...one,
+        secret: list === 'Secrets' || (name !== undefined && looksSecret(name, one.value)),
+      })),
+    );
+  }
+  return { ok: true, value: given };
 }
 
 function readPasted(text: string, field: string): Answer<{ name: string; value: string }[]> {

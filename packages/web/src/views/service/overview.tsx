@@ -31,11 +31,10 @@ export default function Overview(props: TabProps) {
           </Empty>
         </div>
       )}
-      {isOperator && isNotUp(status) && !transaction && (
+      {isOperator && (health === 'never-run' || isNotUp(status)) && !transaction && (
         <p className="notice info">
           <span>
-            If the program is at fault, commit a fix and deploy. If you added it here, you can also{' '}
-            <Link href={`/new?again=${target}`}>change how it is built and started</Link>.
+            If you added it here, you can <Link href={`/new/${target}`}>go on with its first deployment</Link>.
           </span>
         </p>
       )}

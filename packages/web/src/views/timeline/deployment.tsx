@@ -21,6 +21,8 @@ interface DeploymentProps {
   readonly id: string;
   /** No entry of the timeline stands above it. */
   readonly isAlone?: boolean;
+  /** The view shows its failure further up. */
+  readonly isExplained?: boolean;
   readonly isOfSettings?: boolean | undefined;
   /** Stands below the steps. */
   readonly children?: ReactNode;
@@ -28,7 +30,7 @@ interface DeploymentProps {
 }
 
 /** A deployment or another operation, live or afterwards. */
-export function Deployment({ id, isAlone, isOfSettings, children, details }: DeploymentProps) {
+export function Deployment({ id, isAlone, isExplained, isOfSettings, children, details }: DeploymentProps) {
   const { tx, log, refusal } = useTransaction(id);
   const session = useSession();
   if (refusal !== null) return <Refusal refusal={refusal} />;
@@ -51,7 +53,7 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
           {result && !result.refusal && tx.revision?.slice(0, 7)} · {nameOfActor(tx.actor)} · <Ago at={tx.since} />
         </p>
       )}
-      {result?.refusal && <Failure refusal={result.refusal} />}
+      {result?.refusal && !isExplained && <Failure refusal={result.refusal} />}
       {visitors && (
         <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
@@ -96,8 +98,9 @@ export function Deployment({ id, isAlone, isOfSettings, children, details }: Dep
   );
 }
 
-function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
+export function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
   const [error, output] = [errorLineOf(refusal), outputIn(refusal)];
+  const said: unknown = Object(refusal.detail).probe?.said;
   const { faults = [] } = Object(refusal.detail) as { faults?: { file: string; line: number; message: string }[] };
   return (
     <div className="notice bad">
@@ -106,6 +109,7 @@ function Failure({ refusal }: { readonly refusal: RefusalAnswer }) {
         <Prose text={withoutOutput(refusal.reason)} />
         {faults.map(({ file, line, message }) => file && `\n${file}:${line} ${message}`)}
       </p>
+      {typeof said === 'string' && <p>Its last health check: {said}</p>}
       {output.length > 1 && (
         <Disclosure summary="Its last output">
           <Output lines={output} label="Last output" />

@@ -13,10 +13,7 @@ export const SLOW = { timeout: 240_000 };
 
 export type NewForm = ReturnType<typeof formOf>;
 
-/**
- * By default a draft has the machine's first free port. If a test beside this one takes or frees that port, the draft
- * changes, and the daemon refuses to deploy it.
- */
+/** By default a service gets the machine's first free port, which a test beside this one may take before its start. */
 async function reservePort(page: Tab['page']): Promise<void> {
   const field = page.locator('input[name="port"]');
   if ((await field.inputValue()) !== '') return;
@@ -25,10 +22,18 @@ async function reservePort(page: Tab['page']): Promise<void> {
   await field.evaluate((input, value) => void Object.assign(input, { value }), String(from));
 }
 
+async function firstTransaction(page: Tab['page'], fleet: JobsContext['fleet'], target: string): Promise<string> {
+  await page.getByRole('heading', { name: /is deployed|did not go live/ }).waitFor(SLOW);
+  const first = await fleet.client.firstDeployment(target);
+  return (first.ok && first.value.transaction) || '';
+}
+
 export function formOf(context: JobsContext, { page, complaints }: Tab) {
   const { fleet } = context;
   async function press(name: string): Promise<void> {
     if (name === 'Continue') await reservePort(page);
+    // A proof opens no port to other machines.
+    if (/^Deploy (?!again$)\S+$/.test(name)) await page.getByLabel('Who can open it').selectOption('server');
     await page.getByRole('button', { name, exact: true }).last().click();
   }
   return {
@@ -73,8 +78,8 @@ export function formOf(context: JobsContext, { page, complaints }: Tab) {
     },
     /** Follows the deployment that the page leads to. Returns what the service then answers. */
     async served(target: string): Promise<string> {
-      await page.waitForURL(/transaction=/, SLOW);
-      const id = new URL(page.url()).searchParams.get('transaction') ?? '';
+      await page.waitForURL(/transaction=|\/new\//, SLOW);
+      const id = new URL(page.url()).searchParams.get('transaction') ?? (await firstTransaction(page, fleet, target));
       const ended = await until(
         () => fleet.client.transaction(id),
         (one) => !one.ok || one.value.result !== null,

@@ -30,9 +30,9 @@ export async function deletedAfterFailure({ page, fleet, look, fill, press, ...f
   await fill('Secrets', `MAIL_KEY=${SECRET}`);
   await press('Continue');
   await press('Deploy queue');
-  await page.waitForURL(/transaction=/, SLOW);
+  await page.waitForURL('/new/queue', SLOW);
   await page.goto('/services/queue');
-  await page.getByText('change how it is built and started').waitFor(SLOW);
+  await page.getByText('go on with its first deployment').waitFor(SLOW);
   const hasSecret = async () => (await fleet.idunn('secret', 'list', 'queue')).out.includes('MAIL_KEY');
   const hadSecret = await hasSecret();
   await look('never-live');

@@ -1,0 +1,89 @@
+// Where a new service stands, and what keeps it from going live. All of it is read, so the page keeps nothing.
+import { outputIn } from '@idunn/client/words';
+import { missingVariablesIn, openedDatabase } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type BindingDocument, isFromGit } from '@idunn/release';
+import type { ApiParts } from '../api/deps.ts';
+import type { ApiReply } from '../api/serve.ts';
+import { readAddition } from '../new-service/addition.ts';
+import { correctableIn } from './settings.ts';
+
+export type FirstDeps = NonNullable<ApiParts['drafting']> & { readonly parts: ApiParts; readonly signal: AbortSignal };
+
+type Standing = ApiReply<'getFirstDeployment'>;
+
+/** The app was built, so a trial gets further than the deployment's own log. */
+const OF_A_START = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
+
+async function readStage({ context, parts }: FirstDeps, target: string) {
+  const reading = await context.fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const bound = reading.value.fleet.bindings.get(target);
+  if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+  // The running deployment is read first. If it ends meanwhile, the history has it.
+  const running = (await parts.engine.target(target))?.transaction?.id;
+  const addition = await readAddition(parts, target);
+  if (addition === null) {
+    const remedy = 'Open the service, and deploy it there.';
+    return refused(refusal('request-invalid', `${target} was not added in the page.`, { remedy }));
+  }
+  const { hasServed, transaction } = addition;
+  const idle = transaction === null ? 'waiting' : 'failed';
+  const stage: Standing['stage'] = hasServed ? 'deployed' : running === undefined ? idle : 'deploying';
+  return ok({ bound, stage, transaction: running ?? transaction });
+}
+
+/** The binding of a service that the page has added, and that has never been live. */
+export async function readCorrectable(deps: FirstDeps, target: string): Promise<Outcome<BindingDocument>> {
+  const read = await readStage(deps, target);
+  if (!read.ok) return read;
+  const { bound, stage } = read.value;
+  if (stage === 'deploying') return refused(refusal('deployment-under-way', `${target} is being deployed.`));
+  if (stage !== 'deployed') return ok(bound);
+  return refused(refusal('request-invalid', `${target} has been live.`, { remedy: 'Change it under Settings.' }));
+}
+
+export async function readStanding(deps: FirstDeps, target: string): Promise<Outcome<Standing>> {
+  const { parts, drivers, signal } = deps;
+  const read = await readStage(deps, target);
+  if (!read.ok) return read;
+  const { bound, stage, transaction } = read.value;
+  const { binding } = bound;
+  const standing: Standing = {
+    schema: 'idunn.first-deployment/v1',
+    target,
+    stage,
+    transaction,
+    trial: null,
+    settings: correctableIn(binding),
+    asked: [],
+    unusedVariables: [],
+    neededGrants: [],
+    commit: null,
+  };
+  if (stage === 'deploying' || stage === 'deployed') return ok(standing);
+  const failure = transaction === null ? null : (await parts.engine.transaction(transaction))?.result?.refusal;
+  const named = failure ? missingVariablesIn(outputIn(failure).join('\n')) : [];
+  const asked = named.filter((name) => !Object.hasOwn(binding.environment, name));
+  if (binding.compose === undefined) {
+    const isNeeded = Boolean(await parts.whyUntried?.({ target, ref: null }, signal));
+    const isUseful = isFromGit(binding.source) && OF_A_START.test(failure?.code ?? '');
+    return ok({ ...standing, asked, trial: isNeeded ? 'needed' : isUseful ? 'useful' : null });
+  }
+  const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
+  // A deployment reports a file that Compose cannot read.
+  if (!survey.ok) return ok({ ...standing, asked });
+  const { commit, services, unsetVariables, unusedVariables = [], neededGrants } = survey.value;
+  return ok({
+    ...standing,
+    commit,
+    unusedVariables,
+    asked: [...new Set([...asked, ...unsetVariables.flatMap(({ name, required }) => (required ? name : []))])],
+    // As in a first `up`, a database stays closed to other machines.
+    neededGrants: neededGrants.map((one) =>
+      openedDatabase(one, services) === undefined
+        ? one
+        : { grant: one.narrower ?? one.grant, because: `${one.because}, but gets it for this server only` },
+    ),
+  });
+}

@@ -1,0 +1,119 @@
+import type { Answer, CorrectFirstRequest, FirstDeploymentAnswer } from '@idunn/client';
+import { type FormEvent, useEffect, useRef } from 'react';
+import { Link } from 'wouter';
+import { commandLine } from '../../actions/orders.ts';
+import { post } from '../../api.ts';
+import { Command, Section, useSubmit } from '../../components/form.tsx';
+import { Refusal } from '../../components/index.ts';
+import { TextField } from '../../components/text-field.tsx';
+import { textIn } from '../../components/typed.ts';
+import { AskedFields, askedFor, VariableFields } from '../new-service/fields.tsx';
+import { variablesIn } from '../new-service/wishes.ts';
+import { serviceLink } from '../service/bits.tsx';
+import { deployIfReady, firstPath } from './requests.ts';
+import { Trial, useTrial } from './trial.tsx';
+
+const SETTINGS = [
+  ['website', 'Website', 'A container and its port. Without a port, Idunn takes the one on which it listens.'],
+  ['containerPort', 'Container port', 'Where the app listens. If this is empty, the image tells.'],
+  ['health', 'Health path', 'Answers 200 while the app is healthy.'],
+] as const;
+
+interface Props {
+  readonly first: FirstDeploymentAnswer;
+  readonly isPasted: boolean;
+  readonly onSent: () => void;
+}
+
+/** Offers what may mend a service that has never been live, and deploys it with that. */
+export function Correction({ first, isPasted, onSent }: Props) {
+  const { target, stage, settings, unusedVariables } = first;
+  const trial = useTrial(target, first.trial !== null);
+  const found = trial?.answer?.ok ? trial.answer.value : null;
+  const { isPending, refusal, submit } = useSubmit();
+  const form = useRef<HTMLFormElement>(null);
+  const isApplied = useRef(false);
+  // The user has asked for this deployment already, and the trial has nothing to show.
+  const goesOn = stage === 'waiting' && found?.works === true && found.findings.length === 0;
+  useEffect(() => void (goesOn && form.current?.requestSubmit()), [goesOn]);
+
+  async function send(event: FormEvent<HTMLFormElement>): Promise<Answer<unknown>> {
+    event.preventDefault();
+    const fields = new FormData(event.currentTarget);
+    const variables = variablesIn(fields);
+    if (!variables.ok) return variables;
+    // An untouched field must not undo a correction of the trial.
+    const changed = Object.entries(settings).filter(([name, value]) => textIn(fields, name) !== value);
+    const request: CorrectFirstRequest = {
+      variables: variables.value,
+      settings: Object.fromEntries(changed.map(([name]) => [name, textIn(fields, name)])),
+      ...(found !== null && found.id !== null && !isApplied.current && { trial: found.id }),
+    };
+    const saved = await post<FirstDeploymentAnswer>(firstPath(target), request);
+    isApplied.current ||= saved.ok;
+    const begun = await deployIfReady(saved);
+    if (begun.ok) onSent();
+    return begun;
+  }
+
+  const verb = found?.corrections.length ? 'Apply and deploy' : stage === 'failed' ? 'Deploy again' : 'Deploy';
+  return (
+    <Section title={stage === 'failed' ? 'Correct it' : 'Before it starts'}>
+      <form ref={form} className="stack" onSubmit={(event) => void submit(() => send(event))}>
+        {trial && <Trial {...trial} />}
+        <AskedFields asked={askedFor(found?.corrections.length ? found.asked : first.asked)} />
+        {unusedVariables.length > 0 && (
+          <p className="notice warn">
+            No container gets {unusedVariables.join(', ')}. The compose file must name a variable under “environment”.
+          </p>
+        )}
+        {SETTINGS.filter(([name]) => name in settings).map(([name, label, hint]) => (
+          <TextField key={name} name={name} label={label} hint={hint} defaultValue={settings[name]} />
+        ))}
+        <VariableFields />
+        <p className="muted">
+          {isPasted ? (
+            <Link href={serviceLink(target, { tab: 'file' })}>Edit the compose file</Link>
+          ) : (
+            'If the app itself is at fault, push a fix. Idunn deploys the newest version. '
+          )}
+          {first.commit === null && !isPasted && (
+            <Link href={`/new?again=${target}`}>Change how it is built and started</Link>
+          )}
+        </p>
+        {refusal && <Refusal refusal={refusal} />}
+        <div className="row answers">
+          <button
+            type="submit"
+            className="primary"
+            disabled={isPending || (first.trial === 'needed' && !trial?.answer)}
+          >
+            {isPending ? 'Starting…' : verb}
+          </button>
+        </div>
+      </form>
+    </Section>
+  );
+}
+
+/** Only the command line lets a project reach the machine (I11). */
+export function Permission({ first: { target, commit, neededGrants }, onSent }: Omit<Props, 'isPasted'>) {
+  const grants = neededGrants.flatMap(({ grant }) => ['--grant', grant]);
+  return (
+    <Section title="It needs your permission" hint="The compose file reaches beyond its own containers.">
+      <ul>
+        {neededGrants.map(({ grant, because }) => (
+          <li key={grant}>{because}</li>
+        ))}
+      </ul>
+      <p>If you trust the file, run this where you ran idunn open, with the same --host. It also deploys.</p>
+      <Command text={commandLine(['up', target, ...(commit === null ? [] : ['--ref', commit]), ...grants])} />
+      <div className="row spread">
+        <p className="muted">Or take those lines out of the file. Containers reach each other without “ports”.</p>
+        <button type="button" onClick={onSent}>
+          Check again
+        </button>
+      </div>
+    </Section>
+  );
+}

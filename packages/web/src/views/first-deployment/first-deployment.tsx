@@ -1,0 +1,123 @@
+import '../new-service/new-service.css';
+import type { DomainList, FirstDeploymentAnswer, TargetStatus, TransactionAnswer } from '@idunn/client';
+import { useReducer } from 'react';
+import { Link, useParams } from 'wouter';
+import { post, useAnswer } from '../../api.ts';
+import { useHistoryHead } from '../../asking.ts';
+import { newOperationId, useSubmit } from '../../components/form.tsx';
+import { Refusal, ServiceHealth } from '../../components/index.ts';
+import { useTarget } from '../../live/index.ts';
+import { Reach } from '../domains/reach.tsx';
+import { serviceLink } from '../service/bits.tsx';
+import { Deployment, Failure } from '../timeline/deployment.tsx';
+import { withdrawalsOf } from '../timeline/progress.ts';
+import { Correction, Permission } from './correction.tsx';
+import { firstPath } from './requests.ts';
+
+const TITLES = {
+  waiting: 'is added',
+  deploying: 'is being deployed',
+  failed: 'did not go live',
+  deployed: 'is deployed',
+} as const;
+
+/** Follows a new service to its address. The daemon knows where it stands, so the view survives a reload. */
+export default function FirstDeployment() {
+  const { target = '' } = useParams();
+  const status = useTarget(target);
+  const [turn, refresh] = useReducer((count: number) => count + 1, 0);
+  // A short deployment can begin and end between two messages of the status.
+  const head = useHistoryHead(({ kind, subject }) => kind === 'transaction.outcome' && subject === target);
+  const version = [status?.transaction?.id, head].join();
+  return (
+    <div className="stack new-service">
+      <Standing key={`${target} ${turn}`} target={target} status={status} version={version} onSent={refresh} />
+    </div>
+  );
+}
+
+type Props = Readonly<{ target: string; status: TargetStatus | null; version: string; onSent: () => void }>;
+
+function Standing({ target, status, version, onSent }: Props) {
+  const answer = useAnswer<FirstDeploymentAnswer>(firstPath(target), version);
+  const first = answer?.ok ? answer.value : null;
+  const { stage, transaction } = first ?? {};
+  const reading = status?.attended.at(-1)?.reading;
+  return (
+    <>
+      <div className="row spread">
+        <h1>
+          {target} {stage && TITLES[stage]}
+        </h1>
+        <Link className="button" href={serviceLink(target)}>
+          Go to the service
+        </Link>
+      </div>
+      {answer === null && <p className="muted">Loading…</p>}
+      {answer?.ok === false && <Refusal refusal={answer.refusal} />}
+      {stage === 'deployed' && status && <Arrival status={status} version={version} />}
+      {stage === 'failed' && transaction && <OwnError id={transaction} />}
+      {first &&
+        (stage === 'failed' || stage === 'waiting') &&
+        (first.neededGrants.length > 0 ? (
+          <Permission first={first} onSent={onSent} />
+        ) : (
+          <Correction key={transaction} first={first} isPasted={status?.hasNoRepository === true} onSent={onSent} />
+        ))}
+      {stage === 'deploying' && status?.transaction && reading?.good === false && (
+        <NotReady transaction={status.transaction} said={reading.said} />
+      )}
+      {transaction && (
+        <section className="card" aria-label="Deployment">
+          <Deployment key={transaction} id={transaction} isAlone isExplained />
+        </section>
+      )}
+    </>
+  );
+}
+
+/** Only the user can tell a slow start from a wrong port, for which Idunn would wait for minutes. */
+function NotReady({
+  transaction,
+  said,
+}: Readonly<{ transaction: NonNullable<TargetStatus['transaction']>; said: string }>) {
+  const { isPending, refusal, submit } = useSubmit();
+  const [kind] = withdrawalsOf(transaction);
+  const stop = () => post('/v1/commands', { kind, transaction: transaction.id, operationId: newOperationId() });
+  return (
+    <div className="notice wait">
+      <strong>The app is not ready yet</strong>
+      <p>{said}</p>
+      {refusal && <Refusal refusal={refusal} />}
+      <div className="row">
+        <button type="button" disabled={isPending || kind === undefined} onClick={() => void submit(stop)}>
+          Stop and correct it
+        </button>
+      </div>
+    </div>
+  );
+}
+
+function OwnError({ id }: { readonly id: string }) {
+  const answer = useAnswer<TransactionAnswer>(`/v1/transactions/${id}`);
+  const refusal = answer?.ok ? answer.value.result?.refusal : null;
+  return refusal ? <Failure refusal={refusal} /> : null;
+}
+
+function Arrival({ status, version }: Readonly<{ status: TargetStatus; version: string }>) {
+  const { target, url } = status;
+  const list = useAnswer<DomainList>(`/v1/targets/${target}/domains`, version);
+  return (
+    <section className="card stack" aria-label="Address">
+      <div className="row">
+        <ServiceHealth status={status} />
+      </div>
+      {url ? list?.ok && <Reach status={status} list={list.value} /> : <p>It has no address for visitors.</p>}
+      {url?.startsWith('http') && (
+        <p>
+          <Link href={serviceLink(target, { tab: 'domains' })}>Set its domain or a password</Link>
+        </p>
+      )}
+    </section>
+  );
+}

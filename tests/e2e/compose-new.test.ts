@@ -1,0 +1,99 @@
+// From a compose repository to its address, in the page.
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
+import { CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { type AxeReport, inspect, linkOf } from '../../proofs/lib/page/visit.ts';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet } from './lib/compose-project.ts';
+
+const skip = (await enterComposeHost()) || NO_SSHD || (!existsSync(CHROMIUM) && 'needs Chromium');
+
+/** The file publishes port 3000, and the app listens on 8000. */
+const FILES = {
+  'compose.yaml': `services:
+  web:
+    build: .
+    init: true
+    ports: ["3000:3000"]
+    environment:
+      TITLE: \${SHOP_TITLE:?}
+      MAIL_HOST: \${MAIL_HOST:-}
+  cache:
+    image: busybox
+    init: true
+    command: httpd -f -p 6379
+    ports: ["6379:6379"]
+`,
+  Dockerfile: 'FROM busybox\nCOPY start.sh /\nCMD ["/start.sh"]\n',
+  'start.sh': `#!/bin/sh
+[ -n "$MAIL_HOST" ] || { echo "Error: MAIL_HOST is not set"; exit 1; }
+mkdir -p /www && echo "$TITLE $MAIL_HOST" > /www/index.html
+exec httpd -f -p 8000 -h /www
+`,
+};
+
+test('a private compose repository gets its grant, its variables, its port and an address', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'shop', FILES);
+  const host = await sshServer(t, join(fleet.work, 'sshd'));
+  await using browser = await launchBrowser();
+  const link = await linkOf(fleet, t);
+  const { page } = await openTab(browser, new URL(link).origin);
+  page.setDefaultTimeout(60_000);
+  const report: AxeReport = {};
+  const look = (name: string) => inspect(page, name, report, process.env['IDUNN_PAGE_REPORT']);
+  const press = (name: string | RegExp) => page.getByRole('button', { name }).last().click();
+  const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
+  try {
+    await page.goto(link);
+    await page.getByRole('navigation').first().waitFor();
+    await page.goto('/new');
+    await fill('Repository URL', host.url + project.repository);
+    await press('Continue');
+    await page.getByLabel('publishes the fingerprint').check();
+    await host.authorize(await page.getByText(/^ssh-ed25519 /).innerText());
+    await press('Continue');
+    await fill('SHOP_TITLE', 'Lamps');
+    await press('Continue');
+    await page.getByText('How shop will run').waitFor();
+    await look('review');
+    await press('Deploy shop');
+
+    const command = await page.getByText(/^idunn up shop/).innerText();
+    assert.match(command, /--grant port:127\.0\.0\.1:6379$/);
+    await look('permission');
+    assert.match((await project.idunn(...command.split(' ').slice(1))).err, /MAIL_HOST is not set/);
+    await page.locator('.app-error').getByText('MAIL_HOST is not set').waitFor();
+    await fill('MAIL_HOST', 'mail.example');
+    await look('failed');
+    await press('Deploy again');
+
+    await page
+      .getByText(/does not listen on port 3000, only on 8000/)
+      .first()
+      .waitFor();
+    await press('Stop and correct it');
+    await fill('Website', 'web');
+    await press('Deploy again');
+    const url = await page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ }).innerText();
+    await look('deployed');
+    assert.doesNotMatch(url, /\/\/(?:127|0)\./);
+    assert.equal(await (await fetch(url)).text(), 'Lamps mail.example\n');
+
+    await press(/^Close port/);
+    await page.getByText('Only programs on the server itself').waitFor();
+    await assert.rejects(fetch(url, { headers: { connection: 'close' } }).then(() => fetch(url)));
+    assert.equal((await fetch(await project.url())).status, 200);
+  } catch (error) {
+    t.diagnostic(await page.locator('main').innerText());
+    throw error;
+  }
+  assert.deepEqual(
+    Object.values(report).flatMap(({ violations }) => violations),
+    [],
+  );
+});
