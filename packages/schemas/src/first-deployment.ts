@@ -20,6 +20,8 @@ export const firstDeployment = z.object({
   stage: z.enum(['waiting', 'deploying', 'failed', 'deployed']),
   /** The running deployment, or else the last. */
   transaction: z.string().nullable(),
+  /** While it is deployed: why its last health check failed. */
+  notReady: z.exactOptional(z.string()),
   /** `needed`: it has guesses that a trial must confirm. `useful`: a trial may find why its start failed. */
   trial: z.enum(['needed', 'useful']).nullable(),
   /** The settings that a correction can change, with their present values. */

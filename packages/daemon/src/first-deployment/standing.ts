@@ -61,7 +61,12 @@ export async function readStanding(deps: FirstDeps, target: string): Promise<Out
     neededGrants: [],
     commit: null,
   };
-  if (stage === 'deploying' || stage === 'deployed') return ok(standing);
+  if (stage === 'deployed') return ok(standing);
+  if (stage === 'deploying') {
+    const { upkeep } = drivers.hosts.on(binding.node);
+    const reading = (await upkeep.attended(target).catch(() => [])).at(-1)?.reading;
+    return ok({ ...standing, ...(reading?.good === false && { notReady: reading.said }) });
+  }
   const failure = transaction === null ? null : (await parts.engine.transaction(transaction))?.result?.refusal;
   const named = failure ? missingVariablesIn(outputIn(failure).join('\n')) : [];
   const asked = named.filter((name) => !Object.hasOwn(binding.environment, name));

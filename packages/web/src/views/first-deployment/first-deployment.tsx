@@ -1,9 +1,10 @@
 import '../new-service/new-service.css';
 import type { DomainList, FirstDeploymentAnswer, TargetStatus, TransactionAnswer } from '@idunn/client';
-import { useReducer } from 'react';
+import { useEffect, useReducer } from 'react';
 import { Link, useParams } from 'wouter';
 import { post, useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
+import { after } from '../../clock.ts';
 import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal, ServiceHealth } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
@@ -14,6 +15,8 @@ import { withdrawalsOf } from '../timeline/progress.ts';
 import { Correction, Permission } from './correction.tsx';
 import { firstPath } from './requests.ts';
 
+/** No event reports a health check. */
+const LOOK_EVERY_MS = 2_000;
 const TITLES = {
   waiting: 'is added',
   deploying: 'is being deployed',
@@ -39,10 +42,11 @@ export default function FirstDeployment() {
 type Props = Readonly<{ target: string; status: TargetStatus | null; version: string; onSent: () => void }>;
 
 function Standing({ target, status, version, onSent }: Props) {
-  const answer = useAnswer<FirstDeploymentAnswer>(firstPath(target), version);
+  const [looks, lookAgain] = useReducer((count: number) => count + 1, 0);
+  const answer = useAnswer<FirstDeploymentAnswer>(firstPath(target), `${version} ${looks}`);
   const first = answer?.ok ? answer.value : null;
-  const { stage, transaction } = first ?? {};
-  const reading = status?.attended.at(-1)?.reading;
+  const { stage, transaction, notReady } = first ?? {};
+  useEffect(() => (stage === 'deploying' ? after(LOOK_EVERY_MS, lookAgain) : undefined), [answer]);
   return (
     <>
       <div className="row spread">
@@ -64,9 +68,7 @@ function Standing({ target, status, version, onSent }: Props) {
         ) : (
           <Correction key={transaction} first={first} isPasted={status?.hasNoRepository === true} onSent={onSent} />
         ))}
-      {stage === 'deploying' && status?.transaction && reading?.good === false && (
-        <NotReady transaction={status.transaction} said={reading.said} />
-      )}
+      {notReady && status?.transaction && <NotReady transaction={status.transaction} said={notReady} />}
       {transaction && (
         <section className="card" aria-label="Deployment">
           <Deployment key={transaction} id={transaction} isAlone isExplained />
