@@ -66,7 +66,7 @@ test('a private compose repository gets its grant, its variables, its port and a
     const command = await page.getByText(/^idunn up shop/).innerText();
     assert.match(command, /--grant port:127\.0\.0\.1:6379$/);
     await look('permission');
-    assert.match((await project.idunn(...command.split(' ').slice(1))).err, /MAIL_HOST is not set/);
+    assert.match((await project.idunn(...command.split(' ').slice(1))).out, /MAIL_HOST is not set/);
     await page.locator('.app-error').getByText('MAIL_HOST is not set').waitFor();
     await fill('MAIL_HOST', 'mail.example');
     await look('failed');

@@ -113,7 +113,7 @@ function starter({ parts, signal }: FirstDeps, { target, by, progress }: Request
         whyReadAtLaunch(name, typeof value === 'string' ? value : JSON.stringify(value)),
       ]),
     );
-    if (trying.length > 0) progress('start', `again, with ${trying.join('; ')}`);
+    if (trying.length > 0) progress('start', `once more (${trying.join('; ')})`);
     const seen =
       locked ??
       (await parts.try({ ...request, target, ref, by }, signal, ({ step, text }) => {

@@ -48,7 +48,7 @@ async function corrected({ page, look, fill, press, ...form }: NewForm): Promise
   await press('Deploy mailer');
   await page.locator('.app-error').getByText(`MAIL_TOKEN must be set ${MARKUP}`).waitFor(SLOW);
   await page.reload();
-  await page.getByText('health.path = /healthz').waitFor(SLOW);
+  await page.getByText('health.path = /healthz', { exact: true }).waitFor(SLOW);
   await fill('MAIL_TOKEN', SECRET);
   await look('failed');
   await press('Apply and deploy');

@@ -27,9 +27,12 @@ interface Props {
 
 /** Offers what may mend a service that has never been live, and deploys it with that. */
 export function Correction({ first, isPasted, onSent }: Props) {
-  const { target, stage, settings, unusedVariables } = first;
+  const { target, stage, unusedVariables } = first;
   const trial = useTrial(target, first.trial !== null);
   const found = trial?.answer?.ok ? trial.answer.value : null;
+  const hasCorrections = found !== null && found.corrections.length > 0;
+  // The fields would show the values that the trial replaces.
+  const settings: FirstDeploymentAnswer['settings'] = hasCorrections ? {} : first.settings;
   const { isPending, refusal, submit } = useSubmit();
   const form = useRef<HTMLFormElement>(null);
   const isApplied = useRef(false);
@@ -42,7 +45,6 @@ export function Correction({ first, isPasted, onSent }: Props) {
     const fields = new FormData(event.currentTarget);
     const variables = variablesIn(fields);
     if (!variables.ok) return variables;
-    // An untouched field must not undo a correction of the trial.
     const changed = Object.entries(settings).filter(([name, value]) => textIn(fields, name) !== value);
     const request: CorrectFirstRequest = {
       variables: variables.value,
@@ -56,12 +58,12 @@ export function Correction({ first, isPasted, onSent }: Props) {
     return begun;
   }
 
-  const verb = found?.corrections.length ? 'Apply and deploy' : stage === 'failed' ? 'Deploy again' : 'Deploy';
+  const verb = hasCorrections ? 'Apply and deploy' : stage === 'failed' ? 'Deploy again' : 'Deploy';
   return (
     <Section title={stage === 'failed' ? 'Correct it' : 'Before it starts'}>
       <form ref={form} className="stack" onSubmit={(event) => void submit(() => send(event))}>
         {trial && <Trial {...trial} />}
-        <AskedFields asked={askedFor(found?.corrections.length ? found.asked : first.asked)} />
+        <AskedFields asked={askedFor(hasCorrections ? found.asked : first.asked)} required={hasCorrections} />
         {unusedVariables.length > 0 && (
           <p className="notice warn">
             No container gets {unusedVariables.join(', ')}. The compose file must name a variable under “environment”.

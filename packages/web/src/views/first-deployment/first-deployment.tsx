@@ -1,5 +1,6 @@
 import '../new-service/new-service.css';
 import type { DomainList, FirstDeploymentAnswer, TargetStatus, TransactionAnswer } from '@idunn/client';
+import { outputIn } from '@idunn/client/words';
 import { useEffect, useReducer } from 'react';
 import { Link, useParams } from 'wouter';
 import { post, useAnswer } from '../../api.ts';
@@ -103,7 +104,14 @@ function NotReady({
 function OwnError({ id }: { readonly id: string }) {
   const answer = useAnswer<TransactionAnswer>(`/v1/transactions/${id}`);
   const refusal = answer?.ok ? answer.value.result?.refusal : null;
-  return refusal ? <Failure refusal={refusal} /> : null;
+  if (!refusal) return null;
+  // Its further lines repeat the log, or are about data that a new service does not have.
+  const isLogged = outputIn({ ...refusal, reason: '' }).length > 0;
+  return (
+    <Failure
+      refusal={isLogged ? { ...refusal, reason: refusal.reason.replace(/(?: Its last lines:)?\n.*/s, '') } : refusal}
+    />
+  );
 }
 
 function Arrival({ status, version }: Readonly<{ status: TargetStatus; version: string }>) {

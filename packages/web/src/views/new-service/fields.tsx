@@ -50,12 +50,13 @@ export type AskedValues = NonNullable<ServiceDraft['asked']>;
 export const askedFor = (names: readonly string[]): AskedValues =>
   names.map((name) => ({ name, why: 'The app asks for this variable.', isSecret: seemsSecret(name, '') }));
 
-export const AskedFields = ({ asked }: { readonly asked: AskedValues }) =>
+export const AskedFields = ({ asked, required = false }: Readonly<{ asked: AskedValues; required?: boolean }>) =>
   asked.map(({ name, why, isSecret }) => (
     <TextField
       key={name}
       label={name}
       hint={why}
+      required={required}
       name={`${isSecret ? 'Secrets' : 'Variables'}:${name}`}
       type={isSecret ? 'password' : 'text'}
     />

@@ -54,7 +54,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
         </p>
       )}
       {result?.refusal && !isExplained && <Failure refusal={result.refusal} />}
-      {visitors && (
+      {visitors && !isExplained && (
         <p className={`visitors ${visitors.isSpared ? 'good' : 'warn'}`}>
           <Sign tone={visitors.isSpared ? 'good' : 'warn'} />
           {visitors.text}{' '}
