@@ -30,7 +30,7 @@ export async function useDnsProvider(scope: Pick<Scope, 'after'>, fleet: Fleet, 
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  scope.after(() => void server.close());
+  scope.after(async () => void server.close());
   const program = join(fleet.work, 'lego');
   const script = `#!/bin/bash
 export HTTPREQ_ENDPOINT=http://127.0.0.1:${(server.address() as AddressInfo).port} HTTPREQ_POLLING_INTERVAL=1

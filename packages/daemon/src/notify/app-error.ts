@@ -70,7 +70,7 @@ async function inLogs(
   const isRelevant = (log: LogName): boolean => {
     if (isFailureLog(log) || isBuildOutput(log)) return false;
     const job = jobs.find((one) => one.job === log.process);
-    if (code === 'job-failed') return job !== undefined && job.last?.outcome !== 'succeeded';
+    if (code === 'job-failed') return job !== undefined && job.recent[0]?.outcome !== 'succeeded';
     return job === undefined && (code !== 'process-down' || log.process !== 'main');
   };
   const logs = (await reader.list(service)).filter(isRelevant);
