@@ -18,9 +18,11 @@ export type BodyOf<Name extends CallName> = Parsed<Calls[Name]['body']>;
 export type QueryOf<Name extends CallName> = Parsed<Calls[Name]['query']>;
 export type CallAnswer<Name extends CallName> = Parsed<Calls[Name]['answer']>;
 /** The name of the path's parameter; `never` if it has none. */
-export type ParameterOf<Name extends CallName> = Calls[Name]['route'] extends `${string}:${infer Rest}`
-  ? Rest extends `${infer Parameter}/${string}`
-    ? Parameter
+export type ParameterOf<Name extends CallName> = ParametersIn<Calls[Name]['route']>;
+
+type ParametersIn<Route extends string> = Route extends `${string}:${infer Rest}`
+  ? Rest extends `${infer Parameter}/${infer Further}`
+    ? Parameter | ParametersIn<Further>
     : Rest
   : never;
 
