@@ -89,7 +89,7 @@ function claimsOf(
       sound.every((one) => one.outcome === 'admitted' && one.isMigrated && one.served === one.version),
     ),
     claim(
-      `${name}: a migration that fails was stopped in the rehearsal, with its own message`,
+      `${name}: a migration that fails was stopped on the copy, with its own message`,
       failing('always').every((one) => isUndone(one) && !touchedLive(one)),
     ),
     claim(

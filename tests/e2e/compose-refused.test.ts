@@ -40,7 +40,7 @@ function withMigration(version: number, then = 'true'): string {
   return withService(migration).replace('  web:\n', web);
 }
 
-test('after a rollback, a variable can change, and a bad migration is still stopped in the rehearsal', {
+test('after a rollback, a variable can change, and a bad migration is still stopped on the copy', {
   skip,
 }, async (t) => {
   const project = await liveGuestbook(t, { 'compose.yaml': withMigration(1) });

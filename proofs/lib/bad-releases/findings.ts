@@ -73,7 +73,7 @@ export function findingsOf(
       otherIncidents: incidentsOf(undefined),
     },
     claims: [
-      claim('every bad release is stopped in the rehearsal or rolled back', bad.length > 0 && missed === 0),
+      claim('every bad release is stopped on the copy or rolled back', bad.length > 0 && missed === 0),
       claim('no sound release is stopped, rolled back or given an incident', alarms.length === 0),
       claim('no request is lost to a sound release', lostBy(sound) === 0),
       claim('every page works after a sound release, a stop and a rollback', leftBroken.length === 0),

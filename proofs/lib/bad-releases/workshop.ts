@@ -40,7 +40,7 @@ export async function generate(shop: Shop, parent: string): Promise<Workspace> {
 
 /**
  * Runs a fault without Idunn, and returns whether `/` works while its page fails. Visitors never meet a fault that is
- * stopped in the rehearsal, so only this shows that it is one.
+ * stopped on the copy, so only this shows that it is one.
  */
 export async function isRealFault(
   shop: Shop,

@@ -72,7 +72,7 @@ export const STEPS: readonly Step[] = [
     expected: [/Trying notes on throwaway data/, /the rehearsal on a copy/, NOTES],
   },
   {
-    says: 'the tutorial’s mistake is stopped in the rehearsal, with its own error',
+    says: 'the tutorial’s mistake is stopped on the copy, with its own error',
     script: `rm notes.py
       ${append('notes.py', fromTutorial('broken.py'))}
       ${DEPLOY} || git revert --no-edit HEAD

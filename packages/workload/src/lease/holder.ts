@@ -79,7 +79,7 @@ export class LeaseHolder implements Permit {
 
   current(): WriteGrant {
     if (this.#lease.kind === 'writing') return this.#grantOf(this.#lease.epoch);
-    const why = this.#lease.kind === 'none' ? 'No grant is held' : `Epoch ${this.#lease.epoch} was relinquished`;
+    const why = this.#lease.kind === 'none' ? 'No grant is held' : `Lease ${this.#lease.epoch} was relinquished`;
     throw new NotWriter(why);
   }
 
@@ -92,7 +92,7 @@ export class LeaseHolder implements Permit {
 
   refusedByRow(epoch: number): void {
     if (this.#without.has('row-refusal-is-final')) return;
-    this.#events.log(`the lease row no longer names this activation under epoch ${epoch}`);
+    this.#events.log(`the lease row no longer names this activation under lease ${epoch}`);
     this.#become(onRowRefused(this.#lease, epoch));
   }
 
@@ -105,7 +105,7 @@ export class LeaseHolder implements Permit {
     const answer = onGrant(this.#lease, grant.epoch);
     switch (answer.kind) {
       case 'stale':
-        this.#events.log(`dropped a grant of epoch ${grant.epoch}: ${answer.floor} was held or refused before`);
+        this.#events.log(`dropped lease ${grant.epoch}: ${answer.floor} was held or refused before`);
         return 'stale';
       case 'repeat':
         return 'taken';
@@ -154,7 +154,7 @@ export class LeaseHolder implements Permit {
       return;
     }
     if (elsewhere !== undefined) {
-      this.#events.log(`the lease row of ${elsewhere.id} does not name this activation under epoch ${grant.epoch}`);
+      this.#events.log(`the lease row of ${elsewhere.id} does not name this activation under lease ${grant.epoch}`);
       this.#become(onRowRefused(this.#lease, grant.epoch));
       return;
     }

@@ -110,7 +110,7 @@ export class ConnectionStore implements GuardedStore {
     const row = this.connection.row();
     if (names(row, grant)) return;
     this.#permit.refusedByRow(grant.epoch);
-    throw new NotWriter(`The lease row of ${this.id} names ${row?.activation ?? 'nobody'} under epoch ${row?.epoch}`);
+    throw new NotWriter(`The lease row of ${this.id} names ${row?.activation ?? 'nobody'} under lease ${row?.epoch}`);
   }
 
   #transaction<T>(mode: 'read' | 'write', begin: () => void, body: (database: GuardedDatabase) => T): T {

@@ -184,7 +184,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
     },
     { holds: error === 'Error: no such column: total', says: `the app's own error comes first: ${error}` },
     {
-      holds: checked.includes(`on a copy with ${PAGES} real requests`),
+      holds: checked.toLowerCase().includes(`rehearsed with ${PAGES} real requests`),
       says: `an entry says what was checked: ${checked}`,
     },
     { holds: afterCode === 'version 2, orders 2', says: `going back to code keeps the data: ${afterCode}` },
