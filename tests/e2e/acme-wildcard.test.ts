@@ -2,22 +2,25 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { connect } from 'node:http2';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { git } from '../../scripts/lib/ghostlight-source.mjs';
+import { askOn } from '../router/lib/http2-client.ts';
 import { addAttended } from './lib/attended.ts';
 import { DNS_TOKEN, NO_LEGO, useDnsProvider } from './lib/dns-provider.ts';
 import { IDUNN, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
 import { certificateOf, orderIncidents, sitePorts, visit } from './lib/named-sites.ts';
 import { startPebble } from './lib/pebble.ts';
+import { addSite } from './lib/static-site.ts';
 import { until } from './lib/until.ts';
 import { IS_ROOT } from './lib/users.ts';
 
 const WILDCARD = '*.previews.test';
-const APP = `require('node:http').createServer((_, answer) => answer.end('shop'))
-  .listen(process.argv[2], '127.0.0.1');`;
+const APP = `require('node:http').createServer((_, answer) =>
+  answer.setHeader('content-type', 'text/plain').end('shop '.repeat(500))).listen(process.argv[2], '127.0.0.1');`;
 const skip = NO_LEGO || (!IS_ROOT && 'previews need root') || needsGroups;
 
 test('a wildcard certificate by DNS serves the previews', { skip }, async (t) => {
@@ -81,6 +84,14 @@ test('a wildcard certificate by DNS serves the previews', { skip }, async (t) =>
     assert.doesNotMatch(await succeeds('secret', 'list'), /previews\.test/);
   });
 
+  await t.test('one connection reaches every name under it, and no other', async () => {
+    const route = `listen = { port = ${sitePorts(fleet).tlsPort} }\nnames = ["docs.previews.test"]\ntls.acme = true`;
+    await addSite(fleet, 'docs', route);
+    await succeeds('up', 'docs');
+    assert.equal((await visit(fleet, preview, root, 'docs.previews.test')).body, 'docs');
+    assert.equal((await visit(fleet, preview, root, 'shop.example.org')).status, 421);
+  });
+
   await t.test('the next daemon renews it with the stored token, and the preview follows', async () => {
     const before = await served(preview);
     process.kill(daemon, 'SIGKILL');
@@ -101,5 +112,15 @@ test('a wildcard certificate by DNS serves the previews', { skip }, async (t) =>
     assert.deepEqual([await serialOf(WILDCARD), await served(preview)], [undefined, before]);
     await succeeds('certificate', 'renew', preview);
     assert.equal((await certificateOf(fleet, preview))?.issued?.challenge, 'tls-alpn-01');
+  });
+
+  await t.test('a browser gets the app compressed, and a page once it is stopped', async (t) => {
+    const servername = 'shop.example.org';
+    const session = connect(`https://127.0.0.1:${sitePorts(fleet).tlsPort}`, { ca: root, servername });
+    t.after(() => session.destroy());
+    const browse = () => askOn(session, { ':authority': servername, accept: 'text/html', 'accept-encoding': 'gzip' });
+    assert.equal((await browse()).headers['content-encoding'], 'gzip');
+    await succeeds('down', 'shop');
+    assert.match((await browse()).body, /<h1>This site is not running/);
   });
 });

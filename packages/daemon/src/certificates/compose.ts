@@ -121,7 +121,7 @@ const WILDCARD_REMEDIES: Partial<Record<OrderFailure['code'], string>> = {
   'certificate-refused':
     'Check that this provider hosts the domain, and that the credentials may edit its records. Idunn tries again.',
   'certificate-authority-unreachable':
-    'Let the server reach github.com, or name a lego of your own in acme.lego of fleet.toml. Idunn tries again.',
+    'Check that the server can reach what is named above. Idunn tries again by itself.',
 };
 
 const remedyOf = ({ name, wildcard = name }: KeptName, { code }: OrderFailure): string =>

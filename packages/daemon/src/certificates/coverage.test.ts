@@ -17,7 +17,7 @@ test('a name takes its wildcard, unless its own certificate is better', () => {
 });
 
 test('a wildcard that fails leaves no name without a certificate', () => {
-  assert.equal(coverageOf({ certificate: null, failure: null }, null, 10), 'wait');
+  assert.equal(coverageOf({ certificate: null, failure: null }, null, 10), 'own');
   assert.equal(coverageOf({ certificate: null, failure }, null, 10), 'own');
   assert.equal(coverageOf({ certificate: until(90), failure }, until(90), 70), 'covered');
   assert.equal(coverageOf({ certificate: until(90), failure }, until(90), 82), 'own');

@@ -9,16 +9,16 @@ export const isReliable = (wildcard: IssuedCertificate | null, nowMs: number): b
   wildcard !== null && wildcard.expiresAtMs - nowMs > LAST_SHARE * (wildcard.expiresAtMs - wildcard.validFromMs);
 
 /**
- * What a name under a wildcard does. `covered`: it has the wildcard's certificate. `copy`: it should get it. `wait`:
- * the wildcard's first order is under way. `own`: it keeps or orders a certificate of its own.
+ * What a name under a wildcard does. `covered`: it has the wildcard's certificate. `copy`: it should get it. `own`: it
+ * keeps or orders its own. No name waits for the wildcard's first order, because DNS may take an hour.
  */
 export function coverageOf(
   { certificate: wildcard, failure }: Pick<NameRecord, 'certificate' | 'failure'>,
   stored: IssuedCertificate | null,
   nowMs: number,
-): 'covered' | 'copy' | 'wait' | 'own' {
+): 'covered' | 'copy' | 'own' {
   const own = stored !== null && stored.expiresAtMs > nowMs ? stored : null;
-  if (wildcard === null || wildcard.expiresAtMs <= nowMs) return own === null && failure === null ? 'wait' : 'own';
+  if (wildcard === null || wildcard.expiresAtMs <= nowMs) return 'own';
   if (failure !== null && !isReliable(wildcard, nowMs)) return 'own';
   if (own === null) return 'copy';
   if (own.serial === wildcard.serial) return 'covered';

@@ -11,12 +11,15 @@ import { type ConnectionSurroundings, Connections } from './connections.ts';
 import { Handshakes } from './handshakes.ts';
 import type { Names } from './names.ts';
 import { answerChallenge, redirect, refuse } from './own-answer.ts';
+import type { Paths } from './paths.ts';
 import type { ClientSide, ConnectionHost } from './sides.ts';
 import { ACCEPTED, ignore } from './socket.ts';
 
 export interface ListenerSurroundings extends ConnectionSurroundings {
   /** ACME challenges, which are served instead of a redirect or a route over TLS. */
   readonly challenges?: Pick<Challenges, 'answerTo'>;
+  /** Whether the certificate that a connection for `tlsName` gets is a wildcard over `name`. */
+  readonly isCertified?: (tlsName: string, name: string) => boolean;
 }
 
 /** An HTTP server, with TLS if `tls` is given. It dispatches each request to the route for its host and path. */
@@ -115,10 +118,20 @@ export class HttpListener {
       const route = paths.routeOf(head.target) ?? paths.main;
       return redirect(client, head, route.contract?.listen.port ?? 443, route.noindex);
     }
-    // A connection that was opened for one route's name must not carry requests for another route (RFC 9110, 7.4).
-    const reachable = tlsName === null ? paths : this.#names.pathsOf(tlsName);
+    const reachable = tlsName === null ? paths : this.#reachable(paths, name, tlsName);
     if (paths.hasPrefixes) paths.dispatch(client, head, reachable);
     else if (reachable?.has(paths.main) === true) paths.main.accept(client, head);
     else refuse(client, 'request-misdirected');
+  }
+
+  /**
+   * A connection that was opened for one route's name must not carry requests for another route (RFC 9110, 7.4). Names
+   * under one of Idunn's wildcards are the exception: browsers share a connection among them, and not all retry a 421.
+   */
+  #reachable(wanted: Paths, name: string, tlsName: string): Paths | undefined {
+    const opened = this.#names.pathsOf(tlsName);
+    const tls = wanted.main.contract?.tls;
+    if (opened === wanted || tls?.acme !== true || tls.http2 === false) return opened;
+    return this.#surroundings.isCertified?.(tlsName, name) === true ? wanted : opened;
   }
 }

@@ -10,6 +10,7 @@ import type { Inheritance } from '../succession/inheritance.ts';
 import { ACME_PROTOCOL, type Challenges } from '../tls/acme.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Pair } from '../tls/pair.ts';
+import { wildcardOver } from '../tls/wildcards.ts';
 import { HttpListener } from './http-listener.ts';
 import { Names } from './names.ts';
 import type { LiveRoute, RouteSurroundings } from './route.ts';
@@ -232,7 +233,9 @@ export class Listeners {
         return { names, listener: new HttpListener(place.kind, names, null, surroundings) };
       case 'https': {
         const tls = withChallenges({ ...this.#tls(names), ALPNCallback: chooseProtocol(names) }, challenges);
-        return { names, listener: new HttpListener('https', names, tls, surroundings) };
+        const isCertified = (tlsName: string, name: string) =>
+          this.#pairFor(names, tlsName)?.names.includes(wildcardOver(name)) === true;
+        return { names, listener: new HttpListener('https', names, tls, { ...surroundings, isCertified }) };
       }
       case 'tcp':
         return { names, listener: new StreamListener(names, null) };

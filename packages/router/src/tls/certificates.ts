@@ -33,7 +33,7 @@ export class Certificates {
   readonly challenges: Challenges;
   readonly #held = new Map<string, Held>();
   readonly #state: string;
-  /** These serve the names that have no certificate yet, and those that no route has. */
+  /** These serve only names without a certificate or a route, for which even an expired one does no harm. */
   #wildcards: ReadonlyMap<string, Pair> = new Map();
   #readingWildcards: Promise<void>;
   #placeholder: Pair | null = null;

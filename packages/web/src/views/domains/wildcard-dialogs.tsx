@@ -72,7 +72,7 @@ export function SetWildcard({ list: { wildcards, providers, hasAuthority }, name
       {!hasAuthority && <Terms />}
       <p className="muted">
         To prove that the domain is yours, Idunn downloads the program lego, which adds a TXT record for a few minutes.
-        No app restarts.
+        No app restarts. Each server with an app under this domain gets the certificate’s key.
       </p>
     </FormDialog>
   );

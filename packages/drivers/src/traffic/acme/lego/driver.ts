@@ -30,7 +30,7 @@ export function createLegoDriver(state: string, clock: Pick<Clock, 'wallMs'>, ti
     } catch (error) {
       if (cancelled.aborted) return { kind: 'cancelled' };
       if (late.signal.aborted) {
-        const reason = `The order did not finish within ${ORDER_LIMIT_MINUTES} minutes.`;
+        const reason = `The DNS provider or the authority did not finish within ${ORDER_LIMIT_MINUTES} minutes.`;
         return { kind: 'fault', code: 'certificate-authority-unreachable', reason, notBeforeMs: null };
       }
       if (error instanceof OrderError) return { kind: 'fault', ...error.fault };

@@ -22,5 +22,7 @@ export function errorOfLego(output: string, credentials: Readonly<Record<string,
   const hint = detail.includes('unrecognized DNS provider')
     ? ' Check its code. Debian’s lego lacks many providers; without acme.lego in fleet.toml, Idunn gets a full one.'
     : '';
-  return new OrderError('certificate-refused', `lego, which orders the certificate, reports: ${detail}.${hint}`);
+  const isOutage = /get directory at|acme: error: 5\d\d/.test(detail);
+  const code = isOutage ? 'certificate-authority-unreachable' : 'certificate-refused';
+  return new OrderError(code, `lego, which orders the certificate, reports: ${detail}.${hint}`);
 }
