@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { type TestContext, test } from 'node:test';
 import { backup, status } from '@idunn/schemas';
 import { axe, CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { openShell } from '../../proofs/lib/page/shell.ts';
 import { ALMANAC, declareEnded, isSafe, serviceIn, stageRegion } from '../../proofs/lib/region/stage.ts';
 import { type Host, NO_REGION } from './lib/region.ts';
 import { lacksRelease } from './lib/released.ts';
@@ -182,6 +183,18 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
       /tx-\w{32}/.exec(await web2.sh(`idunn history ${target} --json`))?.[0];
     assert.match(await viewer(`/v1/transactions/${await transactionOf('almanac')}`), /"target":"almanac"/);
     assert.match(await viewer(`/v1/transactions/${await transactionOf('observer')}`), /no transaction tx-/);
+  });
+
+  await t.test('the page opens a terminal on another member', { skip: NO_BROWSER }, async (t) => {
+    const link = await linkTo(t, web1, 'operate');
+    await using browser = await launchBrowser();
+    const { page } = await openTab(browser, link.origin);
+    await page.goto(`/services/almanac${link.hash}`);
+    await page.getByRole('link', { name: 'Terminal', exact: true }).click();
+    const whenGone = await (await openShell(page)).startJobs();
+    await page.close();
+    await whenGone();
+    assert.match(await web2.sh('idunn history almanac'), /terminal/);
   });
 
   await t.test('the page moves and drains', { skip: NO_BROWSER }, async (t) => {

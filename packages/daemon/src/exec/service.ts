@@ -78,7 +78,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     const { document, release } = dossier.body;
     const { activation } = document;
     const runsAsRoot = async (): Promise<boolean> => (await deps.runsAsRoot?.(dossier.plan, activation)) ?? true;
-    const tooPowerful = onPage ? await whyNoTerminal(dossier.plan, runsAsRoot) : null;
+    const tooPowerful = onPage ? await whyNoTerminal(dossier.plan, request.container, runsAsRoot) : null;
     if (tooPowerful !== null) return refused(tooPowerful);
     const { launch, state, machine } = dossier.plan;
     const project = projectOf(launch);

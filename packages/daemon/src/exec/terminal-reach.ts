@@ -1,4 +1,5 @@
-// A session of the page must not gain the machine, so it gets no shell that would.
+// A session of the page gets no shell that is root on the machine, or that uses a grant of the command line.
+// It does get the user of a daemon that is not root, because an admin can already deploy any code as that user.
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type Plan, projectOf } from '@idunn/release';
 import { reachesMachine } from '../project-binding/machine-grants.ts';
@@ -6,9 +7,10 @@ import { reachesMachine } from '../project-binding/machine-grants.ts';
 /** `plan` is the live one, because a container keeps a grant that the binding has lost since. */
 export async function whyNoTerminal(
   { target, launch }: Pick<Plan, 'target' | 'launch'>,
+  container: string | undefined,
   runsAsRoot: () => Promise<boolean>,
 ): Promise<Refusal | null> {
-  const command = `Run \`idunn exec ${target}\` on your computer.`;
+  const command = `Run \`idunn exec ${target}${container === undefined ? '' : ` ${container}`}\` on your computer.`;
   const grants = projectOf(launch)?.grants.filter(reachesMachine) ?? [];
   if (grants.length > 0) {
     const reason = `The page opens no terminal in ${target}, whose containers reach the server: ${grants.join(', ')}.`;

@@ -1,4 +1,4 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, randomIds, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import { type KnowsTarget, serving } from '../api/serve.ts';
@@ -49,10 +49,12 @@ export function terminalRoutes(
     const response = reply.hijack().raw;
     over.addEventListener('abort', end);
     if (over.aborted || response.destroyed) end();
-    open.set(session.run, { terminal, actor: requester.actor, ended: session.ended });
+    // Everyone can read the command's id in the history, so input needs an id that only this caller learns.
+    const id = randomIds.fresh('terminal');
+    open.set(id, { terminal, actor: requester.actor, ended: session.ended });
     try {
       response.writeHead(200, EVENT_HEADERS);
-      await terminal.stream((event) => {
+      await terminal.stream(id, (event) => {
         response.write(`${JSON.stringify(event)}\n`);
         // Only a caller that reports output as shown without reading it gets this far ahead.
         if (response.writableLength > UNREAD_LIMIT_BYTES) response.destroy();
@@ -61,15 +63,15 @@ export function terminalRoutes(
       if (closing.signal.aborted && response.writableLength > 0) response.destroy();
     } catch (fault) {
       request.log.error({ err: fault }, 'a terminal could not be followed');
+      end();
       response.destroy();
     }
-    open.delete(session.run);
+    open.delete(id);
     return null;
   });
 
   serve('sendTerminalInput', { bodyLimit: INPUT_LIMIT_BYTES }, async ({ params: { run }, body, by }) => {
     const found = open.get(run);
-    // The history shows a terminal's id to everyone, and names one person for it.
     if (found === undefined || found.actor !== (await by()).actor) return ok({ taken: false });
     return ok({ taken: await found.terminal.take(body) });
   });

@@ -20,7 +20,7 @@ function shell() {
   const session = { stdout, ended, end: () => exit(137), write: async () => true };
   const terminal = new PageTerminal(session as unknown as ExecSession, time);
   const events: string[] = [];
-  const done = terminal.stream((one) => void events.push(('refusal' in one && one.refusal?.code) || one.event));
+  const done = terminal.stream('id', (one) => void events.push(('refusal' in one && one.refusal?.code) || one.event));
   return { time, stdout, exit, terminal, events, done };
 }
 
@@ -59,7 +59,7 @@ test('a missing shell is told apart from a mistyped command', async () => {
 test('the page gets no shell that reaches the machine', async () => {
   async function opens(isRoot: boolean, kind: string, grants?: string[]): Promise<boolean> {
     const launch = { program: { kind }, manager: grants && { driver: 'compose', grants } } as unknown as Plan['launch'];
-    return (await whyNoTerminal({ target: 'shop', launch }, async () => isRoot)) === null;
+    return (await whyNoTerminal({ target: 'shop', launch }, undefined, async () => isRoot)) === null;
   }
   assert.equal(await opens(false, 'artifact'), true);
   assert.equal(await opens(true, 'artifact'), false);

@@ -35,9 +35,9 @@ export class PageTerminal {
     this.#timers = timers;
   }
 
-  /** Sends the shell's events. Resolves when its end is recorded. */
-  async stream(send: (event: DeepReadonly<TerminalEvent>) => void): Promise<void> {
-    const { run, activation, stdout, ended } = this.#session;
+  /** Sends the shell's events. `run` names it for input. Resolves when its end is recorded. */
+  async stream(run: string, send: (event: DeepReadonly<TerminalEvent>) => void): Promise<void> {
+    const { activation, stdout, ended } = this.#session;
     const ping = (): void => {
       if (++this.#unansweredPings > TERMINAL_LIMITS.unansweredPings) return this.end('caller-gone');
       send({ schema, event: 'ping' });

@@ -36,7 +36,7 @@ function service(records: readonly AccessRecord[] | null, changes: object = {}) 
 
 test('only a passed check of the probed process is hidden', async () => {
   const { hides } = service([visit(10, '/other')]);
-  assert.deepEqual([await hides(PLAIN), await hides(OWN), await hides(OWN, 10, 'worker')], [true, true, false]);
+  assert.deepEqual([await hides(PLAIN), await hides(OWN), await hides(PLAIN, 10, 'worker')], [true, true, false]);
   const others = ['GET / 404', 'POST / 200', 'GET /?a 200', OWN.replace('200', '302'), OWN.replace('idunn-', 'a ')];
   for (const line of others) assert.equal(await hides(line), false, line);
   assert.equal(await service([], { health: { ...PLAN.health, probe: { ...PROBE, body: 'ok' } } }).hides(OWN), false);
@@ -60,6 +60,16 @@ test('where the access log may lack a visit, only the user agent tells', async (
   ]) {
     assert.deepEqual([await hides(PLAIN), await hides(OWN)], [false, true]);
   }
+});
+
+test('a project’s database port lets no visitor past the router, but another port may', async () => {
+  const withPort = (port: number) =>
+    service([], {
+      launch: { manager: { driver: 'compose', website: { service: 'web' }, grants: [], ports: [{ port }] } },
+    });
+  assert.equal(await withPort(5432).hides(PLAIN, 10, 'web'), true);
+  assert.equal(await withPort(443).hides(PLAIN, 10, 'web'), false);
+  assert.equal(await withPort(443).hides(OWN, 10, 'app'), true);
 });
 
 test('a new line waits for the access log', async () => {

@@ -17,6 +17,8 @@ const SLACK_MS = 500;
 const ACCESS_LOG_DELAY_MS = 1_000;
 /** How long an app may have buffered the first line that is read. */
 const BUFFERED_MS = 600_000;
+/** SSH, mail, DNS, message queues and databases. */
+const PORTS_WITHOUT_HTTP = new Set([22, 2222, 25, 465, 587, 993, 53, 1883, 5672, 3306, 5432, 6379, 27_017]);
 
 /** Returns `null` if no line can show that a check of this service has passed. */
 export function healthChecksOf(
@@ -41,10 +43,12 @@ export function healthChecksOf(
   };
 
   return async (line, { method, path, status }) => {
-    if (line.process !== probed || method !== probe.method || path !== probe.path) return false;
+    if (method !== probe.method || path !== probe.path) return false;
     if (!probe.statuses.includes(status)) return false;
     const hasOwnAgent = line.line.includes(OWN_AGENT);
-    if (!hasOwnAgent && (NAMES_AGENT.test(line.line) || hasOtherEntrance(plan))) return false;
+    // A website may pass a check on to another container, with its user agent.
+    if (!hasOwnAgent && (line.process !== probed || NAMES_AGENT.test(line.line) || hasOtherEntrance(plan)))
+      return false;
     // Many formats have no user agent, and a visitor can send ours. So the access log has the last word.
     const visits = await (reading ??= readVisits().catch(() => null));
     if (visits === null) return hasOwnAgent;
@@ -61,8 +65,10 @@ export function healthChecksOf(
 function hasOtherEntrance({ route, launch }: Plan): boolean {
   if (route === null) return true;
   const project = projectOf(launch);
-  if (project !== null) return project.grants.some((grant) => grant !== 'root' && !grant.startsWith('host-path:'));
-  return !/^(?:127\.|::1$)/.test(launch.endpoint?.host ?? '');
+  if (project === null) return !/^(?:127\.|::1$)/.test(launch.endpoint?.host ?? '');
+  // Another container's port may be that of a proxy.
+  if (project.ports.some(({ port }) => !PORTS_WITHOUT_HTTP.has(port))) return true;
+  return project.grants.some((grant) => /^(?:host:network|external-network:|network-driver:|container:)/.test(grant));
 }
 
 /** An app may buffer its output. A line's request is then as old as the previous write of such lines. */

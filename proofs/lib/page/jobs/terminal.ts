@@ -1,13 +1,17 @@
-import { mkdirSync, realpathSync } from 'node:fs';
+import { appendFileSync, mkdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
+import { freePorts } from '../../../../scripts/lib/fleet-files.mjs';
 import { addAttended } from '../../../../tests/e2e/lib/attended.ts';
 import type { Fleet } from '../../../../tests/e2e/lib/fleet.ts';
+import { addSite, sitePorts } from '../../../../tests/e2e/lib/named-sites.ts';
+import { NO_PEBBLE, startPebble } from '../../../../tests/e2e/lib/pebble.ts';
 import { IS_ROOT } from '../../../../tests/e2e/lib/users.ts';
 import { type Claim, claim } from '../../proof.ts';
 import { openShell } from '../shell.ts';
 import { MARKUP, press } from './diary.ts';
 import type { JobsContext, PageJobs } from './jobs.ts';
+import { openDevice } from './people-device.ts';
 
 const SHELL = { withLease: false, columns: 80, rows: 24 };
 const REQUESTS = [
@@ -36,7 +40,7 @@ process.on('SIGTERM', () => process.exit(0));
 `;
 
 async function addCafe(fleet: Fleet): Promise<string> {
-  const port = Number(new URL(fleet.url).port) + 18;
+  const { from: port } = await freePorts(0);
   const root = join(fleet.work, 'cafe');
   mkdirSync(root, { mode: 0o700 });
   await addAttended(fleet, {
@@ -118,9 +122,32 @@ async function readLogs(page: Page, url: string, { look }: JobsContext): Promise
   ];
 }
 
+/** An invited admin opens a terminal at the dashboard's domain, and loses it with the role. */
+async function useBehindDomain(context: JobsContext): Promise<void> {
+  const { fleet } = context;
+  await fleet.idunn('dashboard', 'domain', 'idunn.example.localhost');
+  const invitation = (await fleet.idunn('people', 'invite', 'ada', '--role', 'admin')).out.trim();
+  const { page } = await openDevice(context, invitation);
+  await page.goto(invitation);
+  await press(page, 'Create a passkey');
+  await page.getByRole('button', { name: 'Account of ada' }).waitFor();
+  await page.goto('/services/cafe?tab=terminal');
+  const whenLeft = await (await openShell(page)).startJobs();
+  await page.reload();
+  await whenLeft();
+  const whenRemoved = await (await openShell(page)).startJobs();
+  await fleet.idunn('people', 'remove', 'ada');
+  await whenRemoved();
+}
+
 export const jobs: PageJobs = async (context) => {
-  const { fleet, open, look } = context;
+  const { fleet, scope, open, look } = context;
   const url = await addCafe(fleet);
+  if (!NO_PEBBLE) {
+    appendFileSync(join(fleet.directory, 'fleet.toml'), (await startPebble(scope, sitePorts(fleet))).fleetTable);
+    // The dashboard's domain joins this binding's address, and so stays on loopback.
+    await addSite(fleet, 'shop', ['shop.example.localhost'], true);
+  }
   await fleet.daemon();
   const [{ page, complaints }, { code, outcome }] = await Promise.all([open(), fleet.up('cafe')]);
   if (code !== 0) throw new Error(JSON.stringify(outcome));
@@ -145,5 +172,8 @@ export const jobs: PageJobs = async (context) => {
   // The browser reports each refusal, and each response that the session's end cut off.
   const expected = /^Failed to load resource.*(?: 401 |net::ERR_|\/ghostlight\/terminals\)$)/;
   complaints.push(...complaints.splice(0).filter((one) => !expected.test(one)));
+  if (NO_PEBBLE) return { claims, requests: REQUESTS, skipped: [`a terminal behind the domain: ${NO_PEBBLE}`] };
+  await fleet.up('shop');
+  await useBehindDomain(context);
   return { claims, requests: REQUESTS };
 };

@@ -1,4 +1,5 @@
-// `idunn exec` in a container of a project, as `docker compose exec` would run it.
+// `idunn exec` in a container of a project, as `docker compose exec` would run it. But as beside any other service,
+// what a terminal has started ends with it.
 import { join } from 'node:path';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
 import { projectOf } from '@idunn/release';

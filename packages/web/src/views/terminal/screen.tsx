@@ -3,7 +3,7 @@ import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
 import { useEffect, useRef } from 'react';
 import { runShell, type ShellChoice, type ShellEnd } from './connection.ts';
-import { openWithoutInlineStyles } from './styles.ts';
+import { redirectInlineStyles } from './styles.ts';
 
 const THEME = { background: '#0d100f', foreground: '#e7ece9', cursor: '#5fd4bc', selectionBackground: '#2c5a51' };
 /** A phone's keyboard lacks these. */
@@ -34,13 +34,15 @@ export default function Screen({ choice, onStarted, onEnd }: ScreenProps) {
     const fit = new FitAddon();
     terminal.loadAddon(fit);
     terminal.attachCustomKeyEventHandler((event) => !isForBrowser(event, terminal));
-    const removeStyles = openWithoutInlineStyles(terminal, box.current);
+    const removeStyles = redirectInlineStyles();
+    terminal.open(box.current);
     // After a copy, the next Ctrl-C interrupts again.
     terminal.element?.addEventListener('copy', () => terminal.clearSelection());
     const resizes = new ResizeObserver(() => fit.fit());
     resizes.observe(box.current);
     fit.fit();
     terminal.focus();
+    box.current.closest('section')?.scrollIntoView({ block: 'nearest' });
     shown.current = terminal;
 
     const gone = new AbortController();

@@ -1,9 +1,11 @@
 // xterm.js writes style elements and attributes, which the content security policy blocks. The policy allows the same
 // rules through the CSS object model, which injected markup cannot reach.
-import type { Terminal } from '@xterm/xterm';
 
-/** Opens a terminal in `parent`. Returns the function that removes its style sheets. */
-export function openWithoutInlineStyles(terminal: Terminal, parent: HTMLElement): () => void {
+/**
+ * Redirects the styles of new elements, until the returned function is called. This changes the page's own document,
+ * because the rows and the scroll bar ignore the option `documentOverride`.
+ */
+export function redirectInlineStyles(): () => void {
   const sheets = new Set<CSSStyleSheet>();
   const create: (tag: string) => HTMLElement = document.createElement.bind(document);
 
@@ -16,20 +18,9 @@ export function openWithoutInlineStyles(terminal: Terminal, parent: HTMLElement)
     return Object.defineProperty(create('template'), 'textContent', { set: (css: string) => sheet.replaceSync(css) });
   }
 
-  terminal.options.documentOverride = new Proxy(document, {
-    get(real, name): unknown {
-      const value: unknown = name === 'createElement' ? createElement : Reflect.get(real, name);
-      return typeof value === 'function' ? value.bind(real) : value;
-    },
-  });
-  // The scroll bar ignores `documentOverride`. It creates its style element during `open`.
   Object.assign(document, { createElement });
-  try {
-    terminal.open(parent);
-  } finally {
-    Reflect.deleteProperty(document, 'createElement');
-  }
   return () => {
+    Reflect.deleteProperty(document, 'createElement');
     document.adoptedStyleSheets = document.adoptedStyleSheets.filter((sheet) => !sheets.has(sheet));
   };
 }

@@ -61,6 +61,7 @@ export default function TerminalTab({ status }: TabProps) {
   const containers = project?.containers ?? [];
   const chosen =
     containers.find(({ name }) => name === (isOpen ? choice.container : address.get('container'))) ??
+    containers.find(({ isWebsite }) => isWebsite) ??
     containers.find(({ state }) => state === 'running');
   function toggle(): void {
     setStarted(false);

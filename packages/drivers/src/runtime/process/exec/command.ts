@@ -12,7 +12,8 @@ type Command = Pick<ExecOrders, 'run' | 'command' | 'terminal'>;
 /** The command gets its own activation id, so that neither Idunn nor the SDK mistakes it for the service. */
 const ownVariables = ({ run, terminal }: Command) => ({
   IDUNN_ACTIVATION: run,
-  ...(terminal === null ? {} : { TERM: terminal.type }),
+  // A release's path would fill a whole line of bash's prompt.
+  ...(terminal === null ? {} : { TERM: terminal.type, PROMPT_DIRTRIM: '1' }),
 });
 
 /** The operator's command as the arguments of an image. The launcher finds the program by the image's PATH. */
