@@ -8,7 +8,7 @@ export async function openShell(page: Page) {
   const shows = (text: string | RegExp) =>
     page.locator('.xterm-rows > div').filter({ hasText: text }).first().waitFor();
   await page.getByRole('button', { name: 'Open terminal' }).click();
-  await page.getByText('Connected', { exact: true }).waitFor();
+  await page.getByRole('main').getByText('Connected', { exact: true }).waitFor();
   await shows(/[$#]\s*$/);
 
   async function run(line: string, output: string | RegExp): Promise<void> {

@@ -138,6 +138,7 @@ async function useBehindDomain(context: JobsContext): Promise<void> {
   const whenRemoved = await (await openShell(page)).startJobs();
   await fleet.idunn('people', 'remove', 'ada');
   await whenRemoved();
+  await fleet.idunn('dashboard', 'domain', '--remove');
 }
 
 export const jobs: PageJobs = async (context) => {

@@ -38,6 +38,8 @@ export default function Screen({ choice, onStarted, onEnd }: ScreenProps) {
     terminal.open(box.current);
     // After a copy, the next Ctrl-C interrupts again.
     terminal.element?.addEventListener('copy', () => terminal.clearSelection());
+    // The browser would also put the text into xterm's hidden field, where a long one freezes the page.
+    terminal.textarea?.addEventListener('paste', (event) => event.preventDefault());
     const resizes = new ResizeObserver(() => fit.fit());
     resizes.observe(box.current);
     fit.fit();

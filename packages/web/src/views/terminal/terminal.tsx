@@ -40,12 +40,14 @@ function Ending({ end }: { readonly end: ShellEnd }) {
   return because ? notice(`The terminal has ended, because ${because}.`) : <Refusal refusal={end.refusal} />;
 }
 
-const hasData = (status: TargetStatus): boolean => status.lease !== null || serverStoreOf(status) !== undefined;
+/** The status does not tell this of a service that runs on another member of a region. */
+const mayHaveData = (status: TargetStatus): boolean =>
+  status.admitted === null || status.lease !== null || serverStoreOf(status) !== undefined;
 
 function hintFor(status: TargetStatus, withLease: boolean): string {
   if (status.project) return 'A shell in the container, as its user. It can change the live data.';
   const data = withLease ? 'It can change the live data.' : 'The data is read-only.';
-  return `A shell with the app’s user, files and variables. ${hasData(status) ? data : ''}`;
+  return `A shell with the app’s user, files and variables. ${mayHaveData(status) ? data : ''}`;
 }
 
 export default function TerminalTab({ status }: TabProps) {
@@ -85,7 +87,7 @@ export default function TerminalTab({ status }: TabProps) {
           ))}
         </select>
       )}
-      {!project && hasData(status) && (
+      {!project && mayHaveData(status) && (
         <label>
           <input type="checkbox" checked={withLease} disabled={isOpen} onChange={() => setWithLease(!withLease)} />{' '}
           Allow changes to the data
