@@ -35,10 +35,13 @@ exec httpd -f -p 8000 -h /www
 `,
 };
 
-test('a private compose repository gets its grant, its variables, its port and an address', { skip }, async (t) => {
+test('a private compose repository gets its variables, its port and an address', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
-  const project = await addProject(fleet, 'shop', FILES);
+  const project = await addProject(fleet, 'shop', {
+    ...FILES,
+    'compose.yaml': `${FILES['compose.yaml']}    privileged: true\n`,
+  });
   const host = await sshServer(t, join(fleet.work, 'sshd'));
   await using browser = await launchBrowser();
   const link = await linkOf(fleet, t);
@@ -60,16 +63,14 @@ test('a private compose repository gets its grant, its variables, its port and a
     await fill('SHOP_TITLE', 'Lamps');
     await press('Continue');
     await page.getByText('How shop will run').waitFor();
-    await look('review');
     await press('Deploy shop');
 
-    const command = await page.getByText(/^idunn up shop/).innerText();
-    assert.match(command, /--grant port:127\.0\.0\.1:6379$/);
-    await look('permission');
-    assert.match((await project.idunn(...command.split(' ').slice(1))).out, /MAIL_HOST is not set/);
+    await page.getByText(/^idunn up shop --ref \w+ --grant privileged/).waitFor();
+    await project.commit(FILES);
+    await press('Check again');
+    await press(/^Deploy$/);
     await page.locator('.app-error').getByText('MAIL_HOST is not set').waitFor();
     await fill('MAIL_HOST', 'mail.example');
-    await look('failed');
     await press('Deploy again');
 
     await page
@@ -77,9 +78,12 @@ test('a private compose repository gets its grant, its variables, its port and a
       .first()
       .waitFor();
     await press('Stop and correct it');
-    await fill('Website', 'web');
+    await fill('Website', 'web:8000');
+    await page.getByText(/last health check.*only on 8000/).waitFor();
     await press('Deploy again');
     const url = await page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ }).innerText();
+    await page.getByText('Further ports').click();
+    await page.getByText('idunn up shop --grant port:0.0.0.0:6379').waitFor();
     await look('deployed');
     assert.doesNotMatch(url, /\/\/(?:127|0)\./);
     assert.equal(await (await fetch(url)).text(), 'Lamps mail.example\n');

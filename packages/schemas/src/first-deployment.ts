@@ -10,7 +10,7 @@ const correctable = z.strictObject({
   health: z.exactOptional(z.string().regex(/^(?:\/[!-~]{0,1023})?$/, 'a path that begins with a slash')),
   /** Of an image. */
   containerPort: z.exactOptional(z.string().regex(/^(?:[1-9]\d{0,4})?$/, 'the number of a port')),
-  /** Of a Compose project. Without a port, Idunn takes the one on which the container listens. */
+  /** Of a Compose project. */
   website: z.exactOptional(z.string().regex(/^[\w.-]{1,128}(?::\d{1,5})?$/, 'a container, such as web or web:3000')),
 });
 
@@ -30,6 +30,8 @@ export const firstDeployment = z.object({
   asked: z.array(z.string()),
   unusedVariables: z.array(z.string()),
   neededGrants: z.array(projectGrant),
+  /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
+  closedPorts: z.exactOptional(z.array(projectGrant)),
   /** Of a Compose project: the commit that needs these grants. */
   commit: z.string().nullable(),
 });

@@ -60,6 +60,8 @@ export const projectSettings = z.object({
   /** The binding's path on the daemon's machine. */
   file: z.string(),
   machine: z.exactOptional(z.string()),
+  /** The Git server that its commits come from. */
+  origin: z.exactOptional(z.string()),
   website: z.string().nullable(),
   listen: z.object({ host: z.string(), port: z.int() }).nullable(),
   domains: z.array(z.string()),

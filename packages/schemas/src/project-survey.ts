@@ -43,6 +43,8 @@ export const projectSurvey = z.object({
   volumes: z.array(z.string()),
   /** What the binding does not grant yet. */
   neededGrants: z.array(projectGrant),
+  /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
+  closedPorts: z.exactOptional(z.array(projectGrant)),
   /** Only for a template of Coolify's: its websites, the likeliest first, and the secrets that Idunn will generate. */
   template: z.exactOptional(z.object({ websites: z.array(z.string()), generated: z.array(z.string()) })),
   /** Such as sources that are mounted, or a development server. */

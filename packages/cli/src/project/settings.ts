@@ -55,6 +55,9 @@ export async function applySettings(
     grants: [...grant],
   });
   if (!changed.ok) return changed;
+  const { origin } = changed.value;
+  if (!context.json && grant.length > 0 && origin !== undefined)
+    printLines(environment.err, [`Whoever can push to ${origin} can now use ${grant.join(', ')}.`]);
   if (!context.json) printLines(environment.err, renderFollowedTags(target, options));
   // Other files may have another website, and the binding keeps the earlier choice.
   if (!context.json && files && typed === undefined)

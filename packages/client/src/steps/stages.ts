@@ -94,6 +94,12 @@ export function trialIn(
   return migration.database.untried === undefined ? 'tried' : 'not tried';
 }
 
+/** What the progress of a project's rehearsal says, before its findings are known. */
+export function trialOfEvent(event: EventAnswer | null): StageHistory['trial'] {
+  if (event?.event !== 'progress' || event.step !== 'trial') return undefined;
+  return event.text === 'not tried' ? 'not tried' : 'tried';
+}
+
 interface Known {
   readonly phases: readonly { readonly phase: string; readonly atMs: number; readonly note: string | null }[];
   readonly wait: WaitNoteAnswer | null;
@@ -109,8 +115,8 @@ export function advance(
   const skipsCommand = phases.some(({ note }) => SENTENCES.note.commandSkipped.test(note ?? ''));
   const migrates = !skipsCommand && (before.migrates || migrationRehearsal.test(wait?.what ?? ''));
   // The findings come only with the outcome. Until then, the trial's own progress tells.
-  const reported = event?.event === 'progress' && event.step === 'trial' ? event : null;
-  const trial = (reported && (reported.text === 'not tried' ? 'not tried' : 'tried')) ?? before.trial;
+  const reported = trialOfEvent(event);
+  const trial = reported ?? before.trial;
   const isProject = trial !== undefined;
   const stages = [...before.stages];
   let { failed } = before;
@@ -136,7 +142,7 @@ export function advance(
     enter(stageAt(phase, wait, migrates, isProject), Date.parse(wait.since));
   }
   if (wait !== null && phase === 'warming' && rolloutStage.test(wait.what)) enter('roll out', Date.parse(wait.since));
-  if (reported !== null) enter('rehearsal', Date.parse(reported.at));
+  if (event !== null && reported !== undefined) enter('rehearsal', Date.parse(event.at));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
   // During a site's switch, progress events only name its directories.

@@ -43,6 +43,12 @@ test('visitors count as spared only if nothing started', () => {
 
 const line = (ms: number, step: string, text: string) => ({ event: 'progress', at: at(ms), step, text }) as EventAnswer;
 
+test('a rehearsal that was left out gets no tick before its findings arrive', () => {
+  const running = { ...ended('admitted', ['expected-published']), result: null };
+  const step = stepsOf(running, [...LOG, line(110, 'trial', 'not tried')]).find(({ name }) => name === 'rehearsal');
+  assert.deepEqual([step?.state, step?.facts], ['not run', []]);
+});
+
 test('a reused build gets no tick, and a passed trial shows no refused connections', () => {
   const tx = ended('admitted', ['expected-published']);
   const lines = [line(101, 'cache', 'reused the build: x'), line(110, 'health check', 'ECONNREFUSED')];

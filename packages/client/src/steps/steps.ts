@@ -9,6 +9,7 @@ import {
   type StageHistory,
   type StageName,
   trialIn,
+  trialOfEvent,
 } from './stages.ts';
 import { failedRequestLines, notesOf, replayIn, waitedText, wentWell } from './step-text.ts';
 
@@ -28,7 +29,7 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOf
   const { id: transaction, target, result, since, waitingOn } = tx;
   const phases = tx.phases.map((phase) => ({ ...phase, atMs: Date.parse(phase.at) }));
   const outcome = result && ({ event: 'outcome', at: since, target, transaction, ...result } as const);
-  const trial = trialIn(result?.migration ?? tx.migration);
+  const trial = trialIn(result?.migration ?? tx.migration) ?? log.map(trialOfEvent).findLast(Boolean);
   const migrates = (result?.migration?.tookMs ?? null) !== null;
   let history: StageHistory = { ...NO_STAGE_HISTORY, migrates, ...(trial && { trial }) };
   for (const wait of log.flatMap((event) => (event.event === 'wait' && event.wait) || [])) {
@@ -51,7 +52,8 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOf
       return [{ ...step, state: 'not run', facts: ['nothing had to be built'] }];
     // Only the answers from before the app was up are logged, and they would read as a failure.
     step.output = step.output.filter((line) => line.step !== 'health check');
-    if (end.isUntried) return [{ ...step, state: 'not run', ...findingsOf(name, tx) }];
+    if (end.isUntried)
+      return [{ ...step, state: 'not run', ...((result?.migration ?? tx.migration) && findingsOf(name, tx)) }];
     if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
     const why = phases.find(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''))?.note?.split('; ', 1) ?? [];
     const facts = why.map((text) => text.replace('real requests ', ''));

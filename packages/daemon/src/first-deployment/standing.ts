@@ -1,6 +1,6 @@
 // Where a new service stands, and what keeps it from going live. All of it is read, so the page keeps nothing.
 import { outputIn } from '@idunn/client/words';
-import { missingVariablesIn, openedDatabase } from '@idunn/init';
+import { missingVariablesIn } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type BindingDocument, isFromGit } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
@@ -61,7 +61,7 @@ export async function readStanding(deps: FirstDeps, target: string): Promise<Out
     neededGrants: [],
     commit: null,
   };
-  if (stage === 'deployed') return ok(standing);
+  if (stage === 'deployed' && binding.compose === undefined) return ok(standing);
   if (stage === 'deploying') {
     const { upkeep } = drivers.hosts.on(binding.node);
     const reading = (await upkeep.attended(target).catch(() => [])).at(-1)?.reading;
@@ -78,17 +78,13 @@ export async function readStanding(deps: FirstDeps, target: string): Promise<Out
   const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
   // A deployment reports a file that Compose cannot read.
   if (!survey.ok) return ok({ ...standing, asked });
-  const { commit, services, unsetVariables, unusedVariables = [], neededGrants } = survey.value;
+  const { commit, closedPorts = [], unsetVariables, unusedVariables = [], neededGrants } = survey.value;
   return ok({
     ...standing,
     commit,
     unusedVariables,
     asked: [...new Set([...asked, ...unsetVariables.flatMap(({ name, required }) => (required ? name : []))])],
-    // As in a first `up`, a database stays closed to other machines.
-    neededGrants: neededGrants.map((one) =>
-      openedDatabase(one, services) === undefined
-        ? one
-        : { grant: one.narrower ?? one.grant, because: `${one.because}, but gets it for this server only` },
-    ),
+    neededGrants,
+    closedPorts,
   });
 }

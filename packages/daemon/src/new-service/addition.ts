@@ -2,6 +2,7 @@ import type { ApiParts } from '../api/deps.ts';
 
 const ENTRIES_LIMIT = 500;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
+const OF_THE_FORM = /^(?:server\.added|domain\.added|port\.|binding\.corrected)/;
 
 type EntryFields = Partial<Record<'outcome' | 'before' | 'digest' | 'phase' | 'transaction', string>>;
 
@@ -23,7 +24,7 @@ export async function readAddition(parts: Pick<ApiParts, 'history'>, target: str
   let last: string | null = null;
   for (const { kind, body } of entries) {
     const { outcome, before, digest = null, transaction } = body as EntryFields;
-    if (before !== undefined && digest !== null) edits.unshift({ before, digest });
+    if (OF_THE_FORM.test(kind) && before !== undefined && digest !== null) edits.unshift({ before, digest });
     if (kind === 'binding.granted') {
       const now = edits.reduce((sum, one) => (one.before === sum && one.digest) || null, digest);
       return { hasServed: false, transaction: last, digest: now };

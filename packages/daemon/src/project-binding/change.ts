@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, type ListenAddress, rewriteBinding } from '@idunn/release';
+import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN, rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { withHostVariables } from '../domains/host-variables.ts';
 import type { Drivers } from '../drivers.ts';
@@ -20,6 +20,7 @@ export const settingsOf = ({ binding, document }: BindingDocument): ProjectSetti
   target: binding.target,
   file: document.file,
   machine: binding.node,
+  ...(binding.source.origin !== PUSHED_ORIGIN && { origin: binding.source.origin }),
   website: binding.compose?.website ?? null,
   listen: binding.route?.listen ?? null,
   domains: [...(binding.route?.names ?? [])],

@@ -34,7 +34,8 @@ export async function pasteProject(
   if (deps.context.fleet.last.targets.includes(target)) return taken(`There is a service ${target}.`);
   const source = await openPageSource(deps, request, by, signal);
   if (!source.ok) return source;
-  const drafted = await draftProject(deps, target, source.value.draft, by, signal);
+  // The page can grant no port, and most files publish their database only for development.
+  const drafted = await draftProject(deps, target, { ...source.value.draft, closesOtherPorts: true }, by, signal);
   if (!drafted.ok) return drafted;
   let pasted: Pasted | undefined;
   try {

@@ -6,7 +6,10 @@ import { tomlOf } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
 
 /** With `originLines`, the commits come from a Git server. */
-export type ProjectDraft = DraftProjectRequest & { readonly originLines?: readonly string[] };
+export type ProjectDraft = DraftProjectRequest & {
+  readonly originLines?: readonly string[];
+  readonly closesOtherPorts?: true;
+};
 
 const PUSHED_SOURCE = [
   '# idunn up in a clone pushes its commit. To follow a Git server too, add origin, ref and deploy_on_push.',
@@ -33,6 +36,7 @@ export function draftText(target: string, request: ProjectDraft, stateRoot: stri
     'backup_keep = 7',
     '',
     '[compose]',
+    ...(request.closesOtherPorts ? ['other_ports = "closed"'] : []),
     ...(files.length === 0 ? [] : [`files = ${listOf(files)}`]),
     ...(dockerfile === undefined ? [] : [`dockerfile = ${quoted(dockerfile)}`]),
     ...(profiles.length === 0 ? [] : [`profiles = ${listOf(profiles)}`]),

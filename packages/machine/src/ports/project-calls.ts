@@ -50,6 +50,7 @@ const order = typed<ProjectOrder>(
     takeOver: text.exactOptional(),
     isPreview: z.literal(true).exactOptional(),
     isStaging: z.literal(true).exactOptional(),
+    closesOtherPorts: z.literal(true).exactOptional(),
     generated: list(text),
   } satisfies ShapeOf<ProjectOrder>),
 );

@@ -55,6 +55,7 @@ export const composeTable = z.strictObject({
     .array(z.string().regex(/^[a-z][a-z-]*(?::\P{Cc}{1,4096})?$/u, 'a grant such as "root" or "port:0.0.0.0:25"'))
     .max(GRANT_LIMIT)
     .default([]),
+  other_ports: z.enum(['refuse', 'closed']).optional(),
   untracked: z.record(relativePath, untrackedFile).default({}),
   take_over: composeName.optional(),
 });

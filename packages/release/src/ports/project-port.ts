@@ -20,6 +20,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly isPreview?: true;
   /** A staging runs without the ports that it was not granted, and needs a grant for each outside server. */
   readonly isStaging?: true;
+  /** A published port without a grant stays closed, and refuses nothing. */
+  readonly closesOtherPorts?: true;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
   readonly secrets: readonly SecretGrant[];

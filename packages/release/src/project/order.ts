@@ -24,6 +24,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
     routeAddresses: listenAddresses(binding),
     grants,
+    ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
     ...(binding.preview_of !== undefined && { isPreview: true }),
     ...(binding.staging_of !== undefined && { isStaging: true }),

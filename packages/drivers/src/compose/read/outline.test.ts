@@ -60,6 +60,18 @@ test('the route replaces the website’s port and any at its own address, and th
   assert.throws(() => outline(model, { ...routed, website: { service: 'web', port: 80 } }), /services are proxy, db/);
 });
 
+test('a binding may leave the ports without a grant closed', () => {
+  const ports = [5432, 25].map((target) => ({ target, published: String(target) }));
+  const [model, grants] = [{ services: { db: { image: 'db', ports } } }, ['root', 'port:0.0.0.0:25']];
+  const { contract } = outline(model, { grants, closesOtherPorts: true });
+  assert.deepEqual(
+    contract.ports.map(({ port }) => port),
+    [25],
+  );
+  assert.match(contract.changes.join(), /stays closed without --grant port:0.0.0.0:5432/);
+  assert.throws(() => outline(model, { grants }), /5432/);
+});
+
 test('the outline has the containers, the directories that hold data, and time for every stop', () => {
   const volumes = ['uploads', 'app.conf', 'db', '../files'].map(bind);
   const web = { build: {}, volumes, depends_on: { migrate: { condition: 'service_completed_successfully' } } };

@@ -67,6 +67,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   const covers = stateVolumes(model, dataPaths(mounted, uploaded));
   const replaced = publicationsOf(written).filter(isReplacedFor(order, written, website.value));
   const changes = changesOf({ written, judged, website: website.value?.service, replaced, mounted, inspection });
+  const closed = closedPorts(order, written, website.value, trackedAt);
   return ok({
     contract: {
       driver: 'compose',
@@ -75,7 +76,10 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       website: website.value,
       services,
       ports: ports.value,
-      changes,
+      changes: [
+        ...changes,
+        ...closed.map(({ grant, because }) => `${because}. It stays closed without --grant ${grant}.`),
+      ],
     },
     state: {
       volumes: Object.keys(covers).toSorted(),
@@ -97,12 +101,23 @@ export function judgeFor(
   website: Website,
   trackedAt: TrackedAt,
 ): GrantJudgement {
-  const { grants, isStaging = false } = order;
+  const { grants, isStaging = false, closesOtherPorts = isStaging } = order;
   const isRouted = isReplacedFor(order, model, website);
-  const isReplaced = (port: Publication): boolean => isRouted(port) || (isStaging && !openedBy(port, grants));
+  const isReplaced = (port: Publication): boolean => isRouted(port) || (closesOtherPorts && !openedBy(port, grants));
   const judged = judgeModel(model, { grants, trackedAt, isReplaced });
   const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
   return { ...judged, missing: [...judged.missing, ...outside] };
+}
+
+/** The grants that would publish the ports which the binding leaves closed. */
+export function closedPorts(
+  { closesOtherPorts, ...order }: ProjectOrder,
+  model: ComposeModel,
+  website: Website,
+  trackedAt: TrackedAt,
+): GrantJudgement['missing'] {
+  if (closesOtherPorts !== true) return [];
+  return judgeFor(order, model, website, trackedAt).missing.filter(({ grant }) => grant.startsWith('port:'));
 }
 
 /** The route takes the place of the website's own port, and of any port at the route's address. */

@@ -10,7 +10,7 @@ import type { TrackedAt } from './grants/findings.ts';
 import { whyRefused } from './grants/judge.ts';
 import { publicationOf } from './grants/ports.ts';
 import { type Inspection, inspectProject } from './inspect.ts';
-import { judgeFor, servicesOf, websiteOf } from './outline.ts';
+import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
@@ -73,6 +73,7 @@ export function surveyOf(
   const website = websiteOf(order, model);
   const routeAddresses = order.routeAddresses.length > 0 ? order.routeAddresses : [{ host: '', port: 0 }];
   const judged = judgeFor({ ...order, routeAddresses }, model, website.ok ? website.value : null, tracked);
+  const closed = closedPorts({ ...order, routeAddresses }, model, website.ok ? website.value : null, tracked);
   const fault = whyRefused(order.target, { ...judged, missing: [] });
   if (fault !== null) return refused(fault);
   const mounted = mountedPaths(judged.model, tracked);
@@ -87,6 +88,7 @@ export function surveyOf(
     })),
     volumes: [...new Set([...keptVolumes(judged.model), ...mounted.map(pathName)])],
     neededGrants: [...judged.missing],
+    ...(closed.length > 0 && { closedPorts: [...closed] }),
     warnings: [
       ...developmentWarnings(model, mounted),
       ...(template && order.website ? unroutedWarnings(template, order.website) : []),

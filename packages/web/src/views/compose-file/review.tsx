@@ -1,5 +1,6 @@
 import type { PastedProject } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
+import { ClosedPorts } from './closed-ports.tsx';
 
 /** Shows what Compose has read. `children` is the form that adds the service. */
 export function Review({
@@ -42,6 +43,7 @@ export function Review({
           {warning}
         </p>
       ))}
+      <ClosedPorts target={project.target} ports={project.survey.closedPorts} />
       {neededGrants.length > 0 && (
         <div className="notice warn">
           <p>The file reaches the machine. Next, Idunn shows the command by which you allow that.</p>

@@ -14,7 +14,7 @@ import { deployIfReady, firstPath } from './requests.ts';
 import { Trial, useTrial } from './trial.tsx';
 
 const SETTINGS = [
-  ['website', 'Website', 'A container and its port. Without a port, Idunn takes the one on which it listens.'],
+  ['website', 'Website', 'A container and the port on which it listens, such as web:3000.'],
   ['containerPort', 'Container port', 'Where the app listens. If this is empty, the image tells.'],
   ['health', 'Health path', 'Answers 200 while the app is healthy.'],
 ] as const;
@@ -111,7 +111,7 @@ export function Permission({ first: { target, commit, neededGrants }, onSent }: 
       <p>If you trust the file, run this where you ran idunn open, with the same --host. It also deploys.</p>
       <Command text={commandLine(['up', target, ...(commit === null ? [] : ['--ref', commit]), ...grants])} />
       <div className="row spread">
-        <p className="muted">Or take those lines out of the file. Containers reach each other without “ports”.</p>
+        <p className="muted">Or take those lines out of the file.</p>
         <button type="button" onClick={onSent}>
           Check again
         </button>

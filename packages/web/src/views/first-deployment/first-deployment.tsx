@@ -9,6 +9,7 @@ import { after } from '../../clock.ts';
 import { newOperationId, useSubmit } from '../../components/form.tsx';
 import { Refusal, ServiceHealth } from '../../components/index.ts';
 import { useTarget } from '../../live/index.ts';
+import { ClosedPorts } from '../compose-file/closed-ports.tsx';
 import { Reach } from '../domains/reach.tsx';
 import { serviceLink } from '../service/bits.tsx';
 import { Deployment, Failure } from '../timeline/deployment.tsx';
@@ -61,6 +62,7 @@ function Standing({ target, status, version, onSent }: Props) {
       {answer === null && <p className="muted">Loading…</p>}
       {answer?.ok === false && <Refusal refusal={answer.refusal} />}
       {stage === 'deployed' && status && <Arrival status={status} version={version} />}
+      {stage === 'deployed' && <ClosedPorts target={target} ports={first?.closedPorts} />}
       {stage === 'failed' && transaction && <OwnError id={transaction} />}
       {first &&
         (stage === 'failed' || stage === 'waiting') &&
