@@ -2,7 +2,7 @@ import './settings.css';
 import type { ServiceSettings, SettingsSection } from '@idunn/client';
 import { type ComponentType, useReducer, useState } from 'react';
 import { TaskNotice, useTask } from '../../actions/task.tsx';
-import { useAnswer } from '../../api.ts';
+import { get, useAnswer } from '../../api.ts';
 import { Command, Section } from '../../components/form.tsx';
 import { Refusal } from '../../components/refusal.tsx';
 import type { TabProps } from '../service/bits.tsx';
@@ -24,7 +24,8 @@ export default function Settings({ status, version }: TabProps) {
   const [turn, refresh] = useReducer((count: number) => count + 1, 0);
   const [opened, setOpened] = useState<Opened | null>(null);
   const task = useTask(settingsTask(target));
-  const answer = useAnswer<ServiceSettings>(`/v1/targets/${target}/settings`, `${version} ${turn}`);
+  const path = `/v1/targets/${target}/settings`;
+  const answer = useAnswer<ServiceSettings>(path, `${version} ${turn}`);
   const everything = (
     <Section title="All other settings" hint="On your own computer, this opens them in your editor.">
       <Command text={`idunn edit ${target}`} />
@@ -42,8 +43,14 @@ export default function Settings({ status, version }: TabProps) {
 
   const settings = answer.value;
   const has = (section: SettingsSection): boolean => settings.sections.includes(section);
+  // The tab may have been open for hours, so a dialog starts from the settings as they are now.
+  async function open(Dialog: Opened['Dialog']): Promise<void> {
+    const now = await get<ServiceSettings>(path);
+    if (now.ok) setOpened({ Dialog, settings: now.value });
+    else refresh();
+  }
   const button: SettingsCardProps['button'] = (label, Dialog) => (
-    <button type="button" onClick={() => setOpened({ Dialog, settings })}>
+    <button type="button" onClick={() => void open(Dialog)}>
       {label}
     </button>
   );

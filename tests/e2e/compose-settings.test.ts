@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import type { Answer, ChangeSettingsRequest } from '@idunn/client';
+import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
+import { docker, enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet } from './lib/compose-project.ts';
+import { GUESTBOOK, GUESTBOOK_COMPOSE } from './lib/guestbook.ts';
+import { until } from './lib/until.ts';
+
+const skip = (await enterComposeHost()) || NO_SSHD;
+
+const LIMITED = '    deploy: { resources: { limits: { memory: 32M, cpus: "1" } } }\n    command:';
+const valueOf = <T>(answer: Answer<T>): T => (answer.ok ? answer.value : assert.fail(JSON.stringify(answer.refusal)));
+
+test('a pushed project gets its settings, and is deleted', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const files = { ...GUESTBOOK, 'compose.yaml': GUESTBOOK_COMPOSE.replace('    command:', LIMITED) };
+  const project = await addProject(fleet, 'guestbook', files);
+  await project.firstUp();
+  const settings = async () => valueOf(await fleet.client.settings('guestbook'));
+  const change = async (edit: Omit<ChangeSettingsRequest, 'digest'>) =>
+    fleet.client.changeSettings('guestbook', { ...edit, digest: (await settings()).digest });
+
+  const server = await sshServer(t, join(fleet.work, 'sshd'));
+  const origin = server.url + project.repository;
+  const unknown = await change({ repository: { origin } });
+  const { deployKey, hostKey } = Object(unknown.ok || unknown.refusal.detail) as Record<
+    'deployKey' | 'hostKey',
+    string
+  >;
+  await server.authorize(deployKey);
+  valueOf(await change({ repository: { origin, hostKey } }));
+  assert.equal(valueOf(await change({ deployOnPush: true })).deployment, null);
+
+  const before = await project.containers();
+  const limits = [{ container: 'sidecar', memoryBytes: 2 ** 26, cpuMillis: 500 }];
+  const { deployment } = valueOf(await change({ limits, healthPath: '/index.html' }));
+  const { result } = await until(
+    async () => valueOf(await fleet.client.transaction(deployment?.transaction ?? '')),
+    (transaction) => transaction.result !== null,
+    { limitMs: 180_000, againMs: 500 },
+  );
+  assert.equal(result?.outcome, 'admitted', JSON.stringify(result));
+  const after = await project.containers();
+  const format = '--format={{.HostConfig.Memory}} {{.HostConfig.NanoCpus}}';
+  assert.equal((await docker('inspect', format, after['sidecar']?.id ?? '')).trim(), '67108864 500000000');
+  assert.equal(after['web']?.id, before['web']?.id);
+  assert.equal((await settings()).live?.healthPath, '/index.html');
+
+  const root = await project.stateRoot();
+  valueOf(await fleet.client.deleteApp('guestbook', { deleteState: true }));
+  assert.deepEqual([await project.containers(), existsSync(root)], [{}, false]);
+});
