@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -32,7 +33,12 @@ test('a pushed project gets its settings, and is deleted', { skip }, async (t) =
     string
   >;
   await server.authorize(deployKey);
+  const other = await addProject(fleet, 'other', { 'README.md': 'Another history' });
+  execFileSync('git', ['fetch', '--quiet', other.repository, 'main:other'], { cwd: project.repository });
+  const unrelated = { repository: { origin, hostKey, branch: 'other' } };
+  assert.match(JSON.stringify(await change(unrelated)), /minimum-revision-unproven/);
   valueOf(await change({ repository: { origin, hostKey } }));
+  assert.match(JSON.stringify(await change(unrelated)), /minimum-revision-unproven/);
   assert.equal(valueOf(await change({ deployOnPush: true })).deployment, null);
 
   const before = await project.containers();

@@ -30,6 +30,8 @@ export async function askGrants(
   const grants = rows.map(([grant]) => grant);
   // Enter alone grants neither what can give a container the machine, nor what a later commit has added.
   const isUsual = isFirst && grants.every((grant) => grant === ROOT || isPortGrant(grant));
+  if (!isFirst && grants.some((grant) => grant !== ROOT && !isPortGrant(grant)))
+    dialogue.say('Later commits get this too. Settings or idunn edit shows from which repository they may come.');
   const agreed = await dialogue.confirm(question, isUsual);
   return !agreed.ok ? agreed : agreed.value ? answered(grants) : stopped();
 }

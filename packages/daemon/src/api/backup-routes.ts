@@ -45,9 +45,7 @@ export function backupRoutes(
   serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
   serve('initOffsite', {}, async ({ body, request, by }) => {
     if (offsite === undefined) return NOT_CONFIGURED;
-    return isSession(request)
-      ? initFromPage(parts.domains.context, offsite, { body, request, by })
-      : offsite.init(body);
+    return isSession(request) ? initFromPage(parts.domains.context, offsite, { body, by }) : offsite.init(body);
   });
   serve('importService', {}, async ({ body, by }) => offsite?.importService(body, await by()) ?? NOT_CONFIGURED);
   serve('backUpOffsite', {}, async ({ by, signal }) => offsite?.backUp(await by(), signal) ?? NOT_CONFIGURED);

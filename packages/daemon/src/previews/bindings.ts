@@ -62,7 +62,7 @@ const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_
   outside_links colliding_names`;
 const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
 const OF_STATE = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
-const OF_COMPOSE = 'files dockerfile servers profiles website health untracked';
+const OF_COMPOSE = 'files dockerfile servers profiles website health limits untracked';
 const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits compress';
 
 export const pick = (table: unknown, keys: string): Table =>

@@ -9,6 +9,7 @@ import { preparePreviews } from './previews.ts';
 import { withRepository } from './repository.ts';
 import {
   changedKeys,
+  fleetWith,
   notRunning,
   planEdit,
   type ReviewedEdit,
@@ -43,8 +44,7 @@ export async function changeSettings(
   if (!planned.ok) return refused(withoutPlaces(planned.refusal));
   const dns = await preparePreviews(deps, bound.binding, binding, request);
   if (!dns.ok) return dns;
-  const after = { ...fleet.last.fleet, bindings: new Map([...fleet.last.fleet.bindings, [target, edited.value]]) };
-  const effects = notesFor(request, binding, after, machine.clock.wallMs());
+  const effects = notesFor(request, binding, fleetWith(deps, edited.value), machine.clock.wallMs());
   const review: ReviewedEdit = {
     schema: 'idunn.settings-change/v1',
     target,

@@ -35,14 +35,14 @@ export async function deleteApp(
     const removable = await deps.parts.ending.removal({ target: binding.target, deleteState });
     if (!removable.ok) return removable;
   }
+  if (app.value.binding.previews || outside.some((one) => one.preview_of === target)) {
+    const removed = await removePreviews(deps, target, by);
+    if (!removed.ok) return removed;
+  }
   const stopped = await stopAll(deps, siblings, by);
   if (!stopped.ok) return stopped;
   for (const { binding } of members) {
     const removed = await runEnding(deps, binding.target, { kind: 'remove', deleteState }, by);
-    if (!removed.ok) return removed;
-  }
-  if (app.value.binding.previews || outside.some((one) => one.preview_of === target)) {
-    const removed = await removePreviews(deps, target, by);
     if (!removed.ok) return removed;
   }
   for (const member of members.toReversed()) {

@@ -3,13 +3,17 @@ import type { ChangeSettingsRequest } from '@idunn/client';
 import { bytes, dateTimeOf, plural } from '@idunn/client/words';
 import { type Binding, type Fleet, nextTime } from '@idunn/release';
 import { backupSettings, scheduledSettings } from '../backups/settings.ts';
+import { machineGrantsOf } from '../project-binding/machine-grants.ts';
 
 export const branchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');
 
-export function pushNotes({ target, source }: Binding): string[] {
+export function pushNotes(binding: Binding): string[] {
+  const { target, source } = binding;
+  const grants = machineGrantsOf(binding).join(', ');
   if (source.poll === undefined) return [`A push no longer deploys ${target}.`];
   return [
     `Each new commit on ${branchName(source.ref)} deploys ${target}. Anyone who can push there can then deploy.`,
+    ...(grants === '' ? [] : [`Their code then has this access to the server: ${grants}.`]),
     'If the app runs and Idunn has never tried the branch’s newest commit, it deploys that one now.',
   ];
 }
@@ -30,11 +34,12 @@ function previewNotes({ previews }: Binding): string[] {
   ];
 }
 
-function limitNotes({ target }: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
+function limitNotes({ target, compose }: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
   const notes = limits.flatMap(({ container, memoryBytes, cpuMillis }) => [
     ...(memoryBytes ? [`If ${container ?? target} needs over ${bytes(memoryBytes)} of memory, it is ended.`] : []),
     ...(cpuMillis ? [`${container ?? target} gets at most ${plural(cpuMillis / 1_000, 'CPU core')}.`] : []),
   ]);
+  if (compose) return [...notes, 'Where you set no limit, that of the compose file applies.'];
   return notes.length > 0 ? notes : ['Idunn sets no limit on memory or CPU.'];
 }
 

@@ -7,7 +7,7 @@ import { dnsChecker } from '../domains/list.ts';
 import { addressOf, whyCaughtByOther, whySameSite } from '../previews/address.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';
 import type { SettingsDeps } from './save.ts';
-import { reachesMachine } from './sections.ts';
+import { hasServerAccess } from './sections.ts';
 import { plainVariables } from './text.ts';
 
 /** A scrub runs with production's rights. Outside a project, Idunn itself runs the SQL, and SQL can open files. */
@@ -15,7 +15,7 @@ export function bringsUnsafeScrub(before: Binding, { previews, compose }: Bindin
   const known = before.previews?.neutralise.map(({ statement }) => statement) ?? [];
   const hasNewSql = previews?.neutralise.some(({ statement }) => !known.includes(statement)) === true;
   const hasNewCommand = Array.isArray(previews?.scrub) && !isDeepStrictEqual(previews?.scrub, before.previews?.scrub);
-  return reachesMachine(before, isRootDaemon) ? hasNewSql || hasNewCommand : hasNewSql && compose === undefined;
+  return hasServerAccess(before, isRootDaemon) ? hasNewSql || hasNewCommand : hasNewSql && compose === undefined;
 }
 
 /** Refuses now what would refuse the first preview, and returns notes on DNS. Only a real change names an authority. */

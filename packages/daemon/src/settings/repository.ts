@@ -1,11 +1,11 @@
 // Connects a service to a branch on a Git host. Idunn reads that branch before anything is saved.
 import type { ChangeSettingsRequest } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, boundSecrets, parseOrigin, withSetting } from '@idunn/release';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Binding, boundSecrets, parseBinding, parseOrigin, withSetting } from '@idunn/release';
 import { tomlOf } from '../domains/edit.ts';
 import { accessOf, inForm } from '../new-service/access.ts';
 import { branchName } from './notes.ts';
-import type { SettingsDeps } from './save.ts';
+import { fleetWith, type SettingsDeps } from './save.ts';
 
 type Wish = NonNullable<ChangeSettingsRequest['repository']>;
 
@@ -22,6 +22,13 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
 
 const noteOn = (ref: string, commit: string): string =>
   `Idunn can read the repository. The newest commit on ${branchName(ref)} is ${commit.slice(0, 7)}.`;
+
+function refusedInForm({ target, source }: Binding, why: Refusal, deployKey?: string): Outcome<never> {
+  if (why.code !== 'minimum-revision-unproven') return refused(inForm(why, deployKey));
+  const reason = `That branch lacks the commit ${source.minimum_revision.slice(0, 7)}, with which ${target} began.`;
+  const remedy = `Push or merge that commit first. Or change minimum_revision with \`idunn edit ${target}\`.`;
+  return refused(refusal(why.code, reason, { remedy }));
+}
 
 export async function withRepository(
   deps: SettingsDeps,
@@ -47,11 +54,11 @@ export async function withRepository(
   const taken = boundSecrets(binding).find(({ name }) => name !== own && Object.hasOwn(secrets, name));
   if (taken !== undefined) return invalid(`${target} uses the secret ${taken.name} for something else.`, byCommand);
   const found = await deps.drivers.source.look(
-    { origin, ref: wanted, login },
+    { origin, ref: wanted, login, minimumRevision: source.minimum_revision },
     async ({ ref, commit }) => ({ ref, commit }),
     deps.signal,
   );
-  if (!found.ok) return refused(inForm(found.refusal, deployKey));
+  if (!found.ok) return refusedInForm(binding, found.refusal, deployKey);
   const { ref, commit } = found.value;
   // The old credential goes, so that it is never sent to another host.
   let edited = ACCESS_KEYS.reduce((sum, key) => withSetting(sum, 'source', key, null), text);
@@ -62,16 +69,13 @@ export async function withRepository(
   return ok({ text: edited, secrets, note: noteOn(ref, commit) });
 }
 
-/** Another branch of the same repository is read with the stored credential. */
-async function withRef(
-  { drivers, signal }: SettingsDeps,
-  { target, source: { origin } }: Binding,
-  text: string,
-  ref: string,
-): Promise<Outcome<Connected>> {
-  const heads = await drivers.source.heads({ target, origin, refs: [ref] }, signal);
-  if (!heads.ok) return refused(inForm(heads.refusal));
-  const commit = heads.value.get(ref);
-  if (commit === undefined) return invalid(`The repository has no branch ${branchName(ref)}.`, 'Push it there first.');
-  return ok({ text: withSetting(text, 'source', 'ref', tomlOf(ref)), secrets: {}, note: noteOn(ref, commit) });
+/** Another branch of the same repository is planned, with the stored credential. */
+async function withRef(deps: SettingsDeps, binding: Binding, before: string, ref: string): Promise<Outcome<Connected>> {
+  const text = withSetting(before, 'source', 'ref', tomlOf(ref));
+  const edited = parseBinding(text, `${binding.target}.toml`);
+  if (!edited.ok) return edited;
+  const order = { target: binding.target, fleet: fleetWith(deps, edited.value) };
+  const planned = await deps.drivers.release.planAny(order, deps.signal);
+  if (!planned.ok) return refusedInForm(binding, planned.refusal);
+  return ok({ text, secrets: {}, note: noteOn(ref, planned.value.plan.source.commit) });
 }

@@ -2,7 +2,7 @@
 import type { Requester } from '@idunn/authority';
 import type { SettingsChange } from '@idunn/client';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, pinnedRef, withServerLogins } from '@idunn/release';
+import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/release';
 import type { ApiReply } from '../api/serve.ts';
 import { applyEdit, type SavedBinding } from '../domains/apply.ts';
 import { tomlOf } from '../domains/edit.ts';
@@ -33,6 +33,12 @@ const keysOf = (table: object, prefix = ''): (readonly [string, string])[] =>
       : [[prefix + key, tomlOf(value)] as const],
   );
 
+/** The fleet as it will be once this binding is saved. */
+export function fleetWith({ context }: SettingsDeps, edited: BindingDocument): Fleet {
+  const { fleet } = context.fleet.last;
+  return { ...fleet, bindings: withServerLogins(new Map([...fleet.bindings, [edited.binding.target, edited]])) };
+}
+
 /** Plans the live commit with a binding that is not saved yet. If nothing is live, it plans the next deployment. */
 export async function planEdit(
   deps: SettingsDeps,
@@ -40,8 +46,7 @@ export async function planEdit(
 ): Promise<Outcome<Pick<ReviewedEdit, 'difference' | 'notes'>>> {
   const { target } = edited.binding;
   const { plan: live } = await readLive(deps, target);
-  const now = deps.context.fleet.last.fleet;
-  const fleet = { ...now, bindings: withServerLogins(new Map([...now.bindings, [target, edited]])) };
+  const fleet = fleetWith(deps, edited);
   const planned = await deps.drivers.release.planAny(
     { target, fleet, ...(live && { ref: pinnedRef(live) }) },
     deps.signal,

@@ -9,6 +9,7 @@ import {
   placesOfBinding,
   refusedCell,
 } from '@idunn/release';
+import { MACHINE } from '../machine.ts';
 import { machineGrantsOf } from '../project-binding/machine-grants.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
 
@@ -30,13 +31,15 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
 }
 
 /** Whoever chooses the repository chooses the code that uses the binding's grants (I11). */
-export function reachesMachine(binding: Binding, isRootDaemon: boolean): boolean {
+export function hasServerAccess(binding: Binding, isRootDaemon: boolean): boolean {
   const { workload, runner, compose, secret } = binding;
   if (Object.values(secret).some((one) => (one.file ?? one.command) !== undefined)) return true;
   if (compose !== undefined) return machineGrantsOf(binding).length > 0;
   if ([workload, ...Object.values(runner)].some(({ mount, devices }) => mount.length + devices.length > 0)) return true;
   if (workload.container_root === 'unmapped') return true;
-  return isRootDaemon && workload.user === undefined && !isStaticBinding(binding) && !isClusterBinding(binding);
+  // An agent may be root although the daemon is not.
+  const mayBeRoot = isRootDaemon || binding.node !== MACHINE;
+  return mayBeRoot && workload.user === undefined && !isStaticBinding(binding) && !isClusterBinding(binding);
 }
 
 export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<string, string> {
@@ -50,7 +53,7 @@ export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<
     locked['deployOnPush'] = 'This app deploys only commits that are pinned, signed or built elsewhere.';
   if (refusedCell('previews', placesOfBinding(binding)) !== null)
     locked['previews'] = 'Only an app on the main server has previews, and none in a region or a cluster.';
-  if (reachesMachine(binding, isRootDaemon)) {
+  if (hasServerAccess(binding, isRootDaemon)) {
     const command = `\`idunn edit ${target}\``;
     locked['repository'] =
       `This app has access to the server. Set \`origin\` and \`ref\` of its source with ${command}.`;

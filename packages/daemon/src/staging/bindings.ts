@@ -81,7 +81,7 @@ function adapted(
     node,
     source: extended('source', 'push push_max_bytes poll deploy_on_push'),
     runner,
-    compose: extended('compose', 'limits', {
+    compose: extended('compose', '', {
       grants: binding.compose?.grants.filter((one) => HARMLESS_GRANT.test(one)),
     }),
     route: extended('route', '', { internal: undefined }),

@@ -8,6 +8,7 @@ import { NO_MINIO, startMinio } from '@idunn/replication/testing';
 import type { Page } from 'playwright-core';
 import { needsGroups } from '../../../../tests/e2e/lib/groups.ts';
 import { until } from '../../../../tests/e2e/lib/until.ts';
+import { IS_ROOT, OWN_USERS } from '../../../../tests/e2e/lib/users.ts';
 import { type Claim, claim } from '../../proof.ts';
 import { addDiary, diaryServer, press, submit } from './diary.ts';
 import type { GuardedRequest, JobsContext, PageJobs } from './jobs.ts';
@@ -44,6 +45,9 @@ export const jobs: PageJobs = async (context) => {
   const { fleet, open } = context;
   const diary = await addDiary(fleet, false);
   const binding = join(fleet.directory, 'bindings/diary.toml');
+  // The page does not change the repository of an app that runs as root.
+  if (IS_ROOT && !OWN_USERS)
+    await writeFile(binding, (await readFile(binding, 'utf8')).replace('[workload]', '[workload]\nuser = "irc"'));
   await fleet.daemon();
   await diary.up();
   await diary.get('/write/a');
@@ -53,7 +57,7 @@ export const jobs: PageJobs = async (context) => {
   for (const [job, obstacle] of [
     [repository, NO_SSHD],
     [deployOnPush, false],
-    [previews, process.getuid?.() !== 0 && 'previews need root'],
+    [previews, !IS_ROOT && 'previews need root'],
     [limitsAndHealth, needsGroups],
     [staleSchedule, false],
     [offsite, NO_MINIO],

@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PrivateOrigins, visitOrigin } from './fetch.ts';
 import { listTree, type TreeEntry } from './listing.ts';
-import { answerOf, formatOf, inspectCommit } from './objects.ts';
+import { answerOf, formatOf, inspectCommit, isAncestor } from './objects.ts';
 import { defaultBranch, fetchHead, HEAD, withdrawn } from './origin.ts';
 import type { Git } from './process.ts';
 import type { Visit } from './remote.ts';
@@ -22,6 +22,8 @@ export interface LookRequest {
   readonly ref: string | null;
   /** A service whose binding names this origin, and whose credential is used. */
   readonly target?: string;
+  /** A commit that the head must descend from. */
+  readonly minimumRevision?: string;
   /** The only credential that the origin gets. */
   readonly login?: Omit<PrivateOrigins, 'ssh'> | undefined;
 }
@@ -33,6 +35,7 @@ export async function lookAt<T>(
     origin,
     ref: wanted,
     login,
+    minimumRevision,
     target = 'SERVICE',
     directory,
     ssh,
@@ -50,6 +53,8 @@ export async function lookAt<T>(
   const fetched = await visitOrigin({ git, target, origin, fetch, signal }, login && ssh && { ...login, ssh });
   if (!fetched.ok) return fetched;
   const repository = { git, directory, signal };
+  if (minimumRevision !== undefined && !(await isAncestor(repository, minimumRevision, HEAD)))
+    return refused(refusal('minimum-revision-unproven', `${ref} of ${origin} lacks ${minimumRevision.slice(0, 7)}.`));
   const asked = { head: HEAD, commit: null, minimumRevision: null, recipePath: null };
   const { further } = await inspectCommit(repository, asked, async ({ tip }, tree, contents) => {
     const listed = await listTree(repository, { id: tree, format: formatOf(tree), base: '' }, 'refuse', contents);

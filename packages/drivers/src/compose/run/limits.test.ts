@@ -13,3 +13,9 @@ test('the binding’s limits replace both spellings of the file, and leave all e
     cache: {},
   });
 });
+
+test('a reservation and a limit on swap follow the new limit', () => {
+  const model = { services: { web: { mem_reservation: '900', memswap_limit: '100' } } } as unknown as ComposeModel;
+  const { services } = withLimits(model, { web: { memoryBytes: 500, cpuMillis: null } }, 2);
+  assert.deepEqual(services, { web: { mem_limit: 500, mem_reservation: 500, memswap_limit: 500 } });
+});

@@ -6,16 +6,32 @@ import { deployOf, mapValues } from './services.ts';
 /** Puts the binding's limits in the place of the file's. Docker refuses more CPUs than the machine's `cores`. Pure. */
 export function withLimits(model: ComposeModel, limits: ProjectContract['limits'], cores: number): ComposeModel {
   const services = mapValues(model.services, (service, name): ModelService => {
-    const { memoryBytes: memory, cpuMillis } = limits?.[name] ?? {};
-    if (!memory && !cpuMillis) return service;
-    const cpus = cpuMillis ? Math.min(cores, cpuMillis / 1_000) : null;
-    const limited = { ...service, ...(memory ? { mem_limit: memory } : {}), ...(cpus ? { cpus } : {}) };
-    const resources = tableOf(tableOf(service['deploy'])['resources']);
-    if (resources['limits'] === undefined) return limited;
-    // Compose refuses a service in which the two spellings of a limit differ.
-    const same = { ...(memory ? { memory: `${memory}` } : {}), ...(cpus ? { cpus: `${cpus}` } : {}) };
-    const merged = { ...resources, limits: { ...tableOf(resources['limits']), ...same } };
-    return { ...limited, deploy: { ...deployOf(service), resources: merged } };
+    const { memoryBytes, cpuMillis } = limits?.[name] ?? {};
+    const limited = memoryBytes ? withMemory(service, memoryBytes) : service;
+    if (!cpuMillis) return limited;
+    const cpus = Math.min(cores, cpuMillis / 1_000);
+    return withResource({ ...limited, cpus }, 'limits', { cpus: `${cpus}` });
   });
   return { ...model, services };
+}
+
+const resourcesOf = (service: ModelService): ReturnType<typeof tableOf> =>
+  tableOf(tableOf(service['deploy'])['resources']);
+
+/** Compose refuses a service in which the two spellings of a limit differ, so `deploy` follows if it has the table. */
+function withResource(service: ModelService, table: 'limits' | 'reservations', values: object): ModelService {
+  const resources = resourcesOf(service);
+  if (resources[table] === undefined) return service;
+  const merged = { ...resources, [table]: { ...tableOf(resources[table]), ...values } };
+  return { ...service, deploy: { ...deployOf(service), resources: merged } };
+}
+
+/** Docker refuses a limit below the reservation, or above the limit that includes swap. */
+function withMemory(service: ModelService, memory: number): ModelService {
+  const withSwap = Number(service['memswap_limit']);
+  const swap = withSwap > 0 && withSwap < memory && { memswap_limit: memory };
+  const limited = withResource({ ...service, ...swap, mem_limit: memory }, 'limits', { memory: `${memory}` });
+  const reserved = Number(service['mem_reservation'] ?? tableOf(resourcesOf(service)['reservations'])['memory'] ?? 0);
+  if (reserved <= memory) return limited;
+  return withResource({ ...limited, mem_reservation: memory }, 'reservations', { memory: `${memory}` });
 }

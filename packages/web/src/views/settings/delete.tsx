@@ -46,7 +46,7 @@ function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; read
       <p className={deleteState ? 'notice warn' : 'muted'}>
         {deleteState
           ? 'All that was written since the last backup is lost. Idunn takes no new one.'
-          : 'The data stays on the server’s disk, where this page no longer shows it.'}
+          : 'The data stays on the disk. This page cannot delete it later, or give a new app the same name.'}
       </p>
     </FormDialog>
   );

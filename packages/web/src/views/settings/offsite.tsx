@@ -133,7 +133,9 @@ function RecoveryKey({ checked: { request, key, recipient } }: { readonly checke
       <label>
         <input required type="checkbox" /> I have saved the key
       </label>
-      <p className="muted">Idunn uploads all apps and their settings now, and then daily or on each app’s schedule.</p>
+      <p className="muted">
+        Idunn uploads all apps with their settings and secrets now, and then daily or on each app’s schedule.
+      </p>
     </>
   );
 }

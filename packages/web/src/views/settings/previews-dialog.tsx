@@ -72,7 +72,7 @@ export function PreviewsDialog(props: SettingsDialogProps) {
         label="Domain"
         name="domain"
         value={domain}
-        hint="Such as previews.example.net. Each preview gets a name below it."
+        hint="Each preview gets a name below it. For previews.example.org beside shop.example.org, tick the box."
         onChange={(event) => setDomain(event.target.value)}
       />
       <label>
