@@ -57,6 +57,7 @@ interpreter = "node"
 args = ["{endpoint-port}", "{state-path:words}"${only(', "{secret-file:signing.key}"')}]
 protocol = "http"
 routed = true
+${hasMysql ? 'required_environment = ["DATABASE_URL"]' : ''}
 ${only('required_environment = ["GREETING", "API_KEY", "PORT"]\nsecrets = ["signing.key"]')}`,
     health: 'kind = "http"\npath = "/"',
     recipe: `[runner.build]
