@@ -1,8 +1,10 @@
 // What the page asks about a project on an agent: the facts of its database, a download and an upload.
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
-import { basename } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { Backups } from '@idunn/client';
@@ -60,7 +62,8 @@ test('a project on an agent tells of its database, and its backup in parts goes 
   const file = basename(((await ask('backups')) as Backups).backups[0]?.file ?? '');
   assert.match(file, /\.parts$/);
   const { refusal } = await ask('backups/download', { file });
-  assert.ok(await agent.allow({ code: 1, out: '', err: refusal.remedy }), JSON.stringify(refusal));
+  assert.equal(refusal.code, 'agent-not-granted');
+  await writeFile(agent.file, (await readFile(agent.file, 'utf8')).replace(/^powers = .*/m, refusal.detail.lines[0]));
   const prepared = await ask('backups/download', { file });
   assert.ok(prepared.ticket, JSON.stringify(prepared));
   const archive = await send(`backups/download?ticket=${prepared.ticket}`);
@@ -69,6 +72,10 @@ test('a project on an agent tells of its database, and its backup in parts goes 
   await ask(`${upload}&offset=0`, archive.subarray(0, 100));
   const kept = await ask(`${upload}&offset=100`, archive.subarray(100));
   assert.ok(kept.file?.startsWith(agent.home), JSON.stringify(kept));
+  // The upload has the time of its original, and must not pass for the service's newest backup.
+  await rm(join(dirname(kept.file), file), { recursive: true });
+  const newest = await fleet.client.tryBackup({ target: 'guestbook' });
+  assert.notEqual(newest.ok && newest.value.file, kept.file);
   await project.must('restore', 'guestbook', '--from', kept.file, '--with-code');
   await whenShown(project, 'one: first');
 });

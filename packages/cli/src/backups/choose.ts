@@ -29,9 +29,11 @@ export async function latestBackup(context: Context, service: string): Promise<A
   if (!listed.ok) return listed;
   if (!daemon.ok) return daemon;
   // Fleets may share a backup directory, as staging and production might.
-  const newest = listed.value.backups.find(({ kind, fleet }) => kind !== 'replaced' && fleet === daemon.value.fleet);
+  const newest = listed.value.backups.find(
+    ({ kind, fleet, isUploaded }) => !isUploaded && kind !== 'replaced' && fleet === daemon.value.fleet,
+  );
   if (newest === undefined) {
-    const reason = `Each backup of ${service} was made by a restore, or by another fleet.`;
+    const reason = `Each backup of ${service} was uploaded, or was made by a restore, or by another fleet.`;
     return declined('backup-unreadable', reason, 'Leave out --latest to choose one.');
   }
   const { takenAt, kind, revision, file } = newest;

@@ -9,7 +9,14 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
-import { type BackupFile, hasOwnName, hasSoundDatabases, otherDatabases, snapshotNote } from '@idunn/drivers';
+import {
+  type BackupFile,
+  hasOwnName,
+  hasSoundDatabases,
+  isUploadedBackup,
+  otherDatabases,
+  snapshotNote,
+} from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { codeVersionOf, type Plan, type StateContract } from '@idunn/release';
@@ -146,7 +153,7 @@ export class BackupKeeper {
     onTake: () => void,
   ): Promise<Outcome<BackupFile>> {
     const [settings, { fleet }] = [this.settingsOf(target), this.#context];
-    const listed = await this.list(target, settings);
+    const listed = await this.listTaken(target, settings);
     if (!listed.ok) return listed;
     // What a restore replaced may well be broken.
     const own = listed.value.backups.filter(
@@ -251,6 +258,13 @@ export class BackupKeeper {
     const listed = await this.list(target, this.settingsOf(target));
     const found = listed.ok ? listed.value.backups.find((one) => one.file === file) : undefined;
     return found === undefined ? this.check(target, file, signal) : ok(found);
+  }
+
+  /** Leaves out the uploads. They may hold another server's data, so Idunn never chooses one by itself. */
+  async listTaken(target: string, settings: BackupSettings): Promise<Outcome<LocatedBackups>> {
+    const listed = await this.list(target, settings);
+    if (!listed.ok) return listed;
+    return ok({ ...listed.value, backups: listed.value.backups.filter(({ file }) => !isUploadedBackup(file)) });
   }
 
   async list(target: string, { location }: BackupSettings): Promise<Outcome<LocatedBackups>> {

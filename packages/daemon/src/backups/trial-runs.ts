@@ -100,7 +100,7 @@ async function choose(
   const plan = await keeper.planOf(target, signal);
   if (!plan.ok) return plan;
   if (file !== undefined) return ok({ plan: plan.value, file });
-  const listed = await keeper.list(target, keeper.settingsOf(target));
+  const listed = await keeper.listTaken(target, keeper.settingsOf(target));
   if (!listed.ok) return listed;
   // What a restore replaced may well be broken, and only the first two kinds go off-site.
   const kinds = ['scheduled', 'manual', ...(by === IDUNN ? [] : ['migration', 'deployment'])];

@@ -71,7 +71,7 @@ async function imagesOfProject({
   const keeper = new BackupKeeper(context, drivers, engine);
   const live = await keeper.servedPlan(target);
   if (!live?.state) return ok({});
-  const listed = await keeper.list(target, keeper.settingsOf(target));
+  const listed = await keeper.listTaken(target, keeper.settingsOf(target));
   if (!listed.ok) return listed;
   const known = listed.value.backups.find(
     ({ manifest }) => manifest.revision === codeVersionOfPlan(live) && pulledImages(manifest).images !== undefined,

@@ -16,7 +16,8 @@ export async function whyNotMoved(
     if (!owners.includes(target) || !down?.revision) continue;
     const listed = await backups.list(target);
     if (!listed.ok) return declined(listed.refusal.code, listed.refusal.reason, listed.refusal.remedy);
-    if (listed.value.backups.some(({ takenAt }) => Date.parse(takenAt) >= Date.parse(down.since))) continue;
+    const taken = listed.value.backups.filter(({ isUploaded }) => !isUploaded);
+    if (taken.some(({ takenAt }) => Date.parse(takenAt) >= Date.parse(down.since))) continue;
     const reason = `${target} has no backup with its last writes, and the new server starts empty`;
     return declined('provider-incompatible', reason, `Run idunn backup ${target}, and this command again.`);
   }

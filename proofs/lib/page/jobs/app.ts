@@ -100,7 +100,8 @@ export const jobs: PageJobs = async (context) => {
   await press(admin.page, 'Back up now');
   await shows(admin, 'diary is backed up.');
   await row(admin, 'On request').getByRole('button', { name: /^Test/ }).click();
-  await shows(admin, 'the app ran on it');
+  await row(admin, 'data loaded').waitFor();
+  await look('redis');
 
   await appendFile(
     join(fleet.directory, 'bindings/shop.toml'),

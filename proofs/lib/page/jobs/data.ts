@@ -22,7 +22,7 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await page.goto('/services/diary?tab=backups');
   await press(page, 'Back up now');
   await row('On request').getByText('not tested').waitFor();
-  await press(row('On request'), 'Test on a copy');
+  await press(row('On request'), 'Test restore');
   await row('On request').getByText('the app ran on it').waitFor();
   await fleet.commit({ 'diary/server.mjs': diaryServer(2) });
   await diary.up();

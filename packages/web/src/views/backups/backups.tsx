@@ -115,7 +115,7 @@ function BackupList(props: TabProps) {
       {schedule.keep} of these are kept.
     </>
   ) : (
-    'No backups are scheduled. An operator can set state.backup_schedule in the service’s file.'
+    'No backups are scheduled. An admin can schedule them under Settings.'
   );
   return (
     <>
@@ -172,8 +172,8 @@ function BackupList(props: TabProps) {
                 <Trial trial={one.trial} />
               </td>
               {mayChange && (
-                <td>
-                  {button('Test on a copy', 'small', () => test(one))}{' '}
+                <td className="buttons">
+                  {button('Test restore', 'small', () => test(one))}{' '}
                   {button('Download', 'small', () => startTask(key, (report) => download(one, report)))}{' '}
                   {button('Restore', 'small danger', () => setChosen(one))}
                 </td>

@@ -37,7 +37,7 @@ export function useBackups({ status, version }: TabProps, refreshKey?: string) {
   const own = listed?.ok
     ? listed.value.backups.filter((one) => one.fleet === fleet && one.target === status.target)
     : [];
-  return { listed, own, newest: own.find(({ kind }) => kind !== 'replaced') };
+  return { listed, own, newest: own.find(({ kind, isUploaded }) => !isUploaded && kind !== 'replaced') };
 }
 
 export function LastBackup({ status, version }: TabProps) {

@@ -6,10 +6,10 @@ import { now } from '../../clock.ts';
 import type { TabProps } from '../service/bits.tsx';
 import { useDeployments } from '../timeline/deployments.ts';
 import { ChartGrid } from './chart.tsx';
-import { METRICS } from './metrics.ts';
+import { METRICS, SERVER_METRICS } from './metrics.ts';
 import { RangeChoice, useRange } from './range.tsx';
 
-export function Charts({ status: { target }, version }: TabProps) {
+export function Charts({ status: { target, server }, version }: TabProps) {
   const { rangeMs, stepMs } = useRange();
   const turn = useReadingTurn();
   const usage = useAnswer<Usage>(`/v1/targets/${target}/usage?rangeMs=${rangeMs}&stepMs=${stepMs}`, turn);
@@ -21,7 +21,7 @@ export function Charts({ status: { target }, version }: TabProps) {
         <RangeChoice />
         <small className="muted legend">deployment</small>
       </div>
-      <ChartGrid metrics={METRICS} usage={usage} deployments={deployments} />
+      <ChartGrid metrics={server ? SERVER_METRICS : METRICS} usage={usage} deployments={deployments} />
     </section>
   );
 }

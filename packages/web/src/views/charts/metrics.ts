@@ -52,3 +52,6 @@ export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: nu
   const power = 10 ** Math.floor(Math.log10(least));
   return Math.ceil(least / power / 2) * 2 * power;
 }
+
+/** A database server answers no HTTP requests. */
+export const SERVER_METRICS = METRICS.filter(({ field }) => !['requests', 'errors', 'p95Ms'].includes(field));

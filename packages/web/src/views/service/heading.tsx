@@ -8,6 +8,7 @@ import { Ago, Digest, ServiceHealth } from '../../components/index.ts';
 import { Menu } from '../../components/menu.tsx';
 import { useTarget } from '../../live/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
+import { PartLinks } from '../servers/part-links.tsx';
 import { useTimeline } from '../timeline/deployments.ts';
 import { serviceLink, type TabProps } from './bits.tsx';
 
@@ -50,6 +51,7 @@ export function Heading({ status, version }: TabProps) {
             </span>
           </p>
         )}
+        <PartLinks status={status} />
       </div>
       {mayOperate(useSession(), target) ? <Actions status={status} /> : <span className="tag">View only</span>}
     </div>

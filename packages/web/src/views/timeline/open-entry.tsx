@@ -77,9 +77,11 @@ function BackToData({ entry, status, version }: EntryProps) {
   const may = mayOperate(useSession(), target);
   if (listed === null) return null;
   if (!listed.ok) return <p className="muted">{listed.refusal.reason}</p>;
-  const backup = listed.value.backups.find(({ file, revision, takenAt }) =>
-    entry.backup ? file === entry.backup : commitOfVersion(revision) === entry.commit && wasLiveAt(entry, takenAt),
-  );
+  const backup = listed.value.backups
+    .filter(({ isUploaded }) => !isUploaded)
+    .find(({ file, revision, takenAt }) =>
+      entry.backup ? file === entry.backup : commitOfVersion(revision) === entry.commit && wasLiveAt(entry, takenAt),
+    );
   if (backup === undefined)
     return <p className="muted">You cannot go back to its data, because no backup of that time is kept here.</p>;
   return (
