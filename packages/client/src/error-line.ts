@@ -32,11 +32,3 @@ export function errorLineOf(failure: Failure): string | undefined {
   const telling = lines.filter((line) => !NOISE.test(line));
   return telling.findLast((line) => ERROR.test(line)) ?? telling.at(-1) ?? lines.findLast((line) => ERROR.test(line));
 }
-
-const LOGGED_ERROR = /(?:error|exception)\b|\b(?:fatal|panic(?:ked)?|emerg|failed|cannot|refused|denied|not set)\b/i;
-/** A request's method and path. Any visitor chooses those, so they prove no error. */
-const REQUEST = /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) +"?\/\S*/g;
-
-/** Whether a line of a running app's log reports an error. */
-export const isLoggedError = (line: string): boolean =>
-  !NOISE.test(line) && LOGGED_ERROR.test(line.replaceAll(REQUEST, ''));

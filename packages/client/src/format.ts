@@ -209,7 +209,7 @@ export { matchesAny, SENTENCES } from './sentences.ts';
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
 export { looksSecret, SECRET_VALUE } from '@idunn/schemas/variable-names';
-export { errorLineOf, isLoggedError, outputIn, withoutOutput } from './error-line.ts';
+export { errorLineOf, outputIn, withoutOutput } from './error-line.ts';
 export { incidentTitle } from './incident-title.ts';
 export { hasInternalTerm, shownCode, shownStep } from './internal-terms.ts';
 export { plainChecks } from './plain-checks.ts';

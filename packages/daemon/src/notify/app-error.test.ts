@@ -15,8 +15,8 @@ const readerOf = (lines: Readonly<Record<string, readonly string[]>>): Reader =>
 
 async function errorOf(code: string, reader: Reader, timers = new FakeTime()): Promise<string | undefined> {
   const jobs = async () => [
-    { job: 'report', last: { outcome: 'failed' } },
-    { job: 'tidy', last: { outcome: 'succeeded' } },
+    { job: 'report', recent: [{ outcome: 'failed' }] },
+    { job: 'tidy', recent: [{ outcome: 'succeeded' }] },
   ];
   const deps = { engine: { jobs }, timers, logsOf: () => reader } as unknown as AppErrorDeps;
   const event = { target: 'shop', state: 'opened', code, at: '2026-11-30T09:12:00Z' } as IncidentEvent;
@@ -35,6 +35,18 @@ test('the error comes from the process that the incident is about', async () => 
   assert.equal(await errorOf('job-failed', reader), 'report | cannot open report.csv');
   assert.equal(await errorOf('backup-failed', reader), undefined);
   assert.equal(await errorOf('unhealthy', readerOf({ main: ['listening'] })), undefined);
+});
+
+test('a harmless line or a failed request does not displace the error', async () => {
+  const later = [
+    '{"level":"info","error":null}',
+    'INFO 12 done, 0 failed',
+    'WARN SENTRY_DSN is not set',
+    '"GET /cart HTTP/1.1" 500',
+  ];
+  const main = ['KeyError: price', 'cannot find a theme', ...later];
+  assert.equal(await errorOf('many-errors', readerOf({ main })), 'KeyError: price');
+  assert.equal(await errorOf('many-errors', readerOf({ main: later })), undefined);
 });
 
 test('a log that fails or hangs holds no notice back', async () => {

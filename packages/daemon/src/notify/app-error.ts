@@ -1,9 +1,11 @@
 // Finds what the app itself said about an incident.
 import { stripVTControlCharacters } from 'node:util';
 import type { EngineApi, IncidentCode, IncidentEvent } from '@idunn/authority';
-import { errorLineOf, isLoggedError } from '@idunn/client/words';
+import { errorLineOf } from '@idunn/client/words';
 import { isBuildOutput, isFailureLog, type LogName, type LogReader } from '@idunn/drivers';
 import { type RecordStore, type Timers, within } from '@idunn/kernel';
+import { parseLine } from '../logs/line-format.ts';
+import { type MarkedLine, markLines } from '../logs/marks.ts';
 import { FAILURE_KIND, type FailureRecord, keyIn } from '../watch/record.ts';
 import type { IncidentNotice } from './message.ts';
 import { serviceOfTarget } from './page-link.ts';
@@ -13,6 +15,8 @@ export const SEARCH_MS = 2_000;
 /** An error that is older than this has probably another cause. */
 const RECENT_MS = 300_000;
 const LINES_PER_LOG = 200;
+/** A script often states no level, as in "cannot open report.csv". */
+const COMPLAINT = /^\w[^"]*\b(?:refused|denied|not set)$|^(?:[\w./-]+: )*(?:cannot|could not|failed to) /i;
 
 const EXPLAINED_BY_LOG: ReadonlySet<string> = new Set<IncidentCode>([
   'admitted-process-lost',
@@ -75,11 +79,23 @@ async function inLogs(
   };
   const logs = (await reader.list(service)).filter(isRelevant);
   const request = { logs, lines: LINES_PER_LOG, sinceMs: Date.parse(at) - RECENT_MS, follows: null };
-  let found: AppError = {};
-  for await (const one of reader.read(service, request, signal)) {
+  const found = await lastError(markLines(reader.read(service, request, signal), null));
+  if (found === undefined) return {};
+  const line = stripVTControlCharacters(found.line);
+  return { error: found.process === 'main' ? line : `${found.process} | ${line}` };
+}
+
+/** The last line that the tab Logs marks as an error, or else the last complaint that states no level. */
+async function lastError(lines: AsyncIterable<MarkedLine | 'end'>): Promise<MarkedLine | undefined> {
+  let error: MarkedLine | undefined;
+  let complaint: MarkedLine | undefined;
+  for await (const one of lines) {
     if (one === 'end') continue;
-    const line = stripVTControlCharacters(one.line);
-    if (isLoggedError(line)) found = { error: one.process === 'main' ? line : `${one.process} | ${line}` };
+    const { text, level, request } = parseLine(one.line);
+    // A failed request's line follows the error that caused it, and a visitor chooses its path.
+    if (request !== null) continue;
+    if (one.mark === 'error') error = one;
+    else if (level === null && COMPLAINT.test(text)) complaint = one;
   }
-  return found;
+  return error ?? complaint;
 }
