@@ -48,7 +48,7 @@ test('a UDP port opens only where it is granted, follows a deployment, and close
   await whenAnswered('one');
   assert.equal(await askByUdp('127.0.0.2'), 'ECONNREFUSED');
   await project.commit(udpServer('two'));
-  assert.doesNotMatch(await project.must('up', 'game'), /not tried:/);
+  assert.doesNotMatch(await project.must('up', 'game'), /not rehearsed:/);
   await whenAnswered('two');
   await project.must('down', 'game');
   assert.equal(await askByUdp('127.0.0.1'), 'ECONNREFUSED');

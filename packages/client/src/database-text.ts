@@ -50,7 +50,7 @@ function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: No
   ];
   for (const { service, from, to } of findings.containers?.upgrades ?? [])
     rows.push(['upgrade', `${service}: PostgreSQL ${from} to ${to}, ${duration(findings.migrationMs)} on the copy`]);
-  if (untried !== undefined) return rows.concat([['copy', `not tried: ${untried}`]]);
+  if (untried !== undefined) return rows.concat([['copy', `not rehearsed: ${untried}`]]);
   const without = leftOut.length === 0 ? [] : [`without ${some(leftOut, ', ')}`];
   rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...without, ...notes].join('; ')]);
   if (breaksOld.length > 0)

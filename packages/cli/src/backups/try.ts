@@ -33,11 +33,12 @@ export function renderTrial(trial: BackupTrial, style: Style): string[] {
     verified: style.good(`${signsOf(style).yes} verified:`),
     loaded: style.note('loaded, but not verified:'),
     failed: style.bad(`${signsOf(style).no} failed:`),
-    'not-tried': style.note('not tried:'),
+    'not-tried': style.note(style.isBrief ? 'the test restore could not run:' : 'not tried:'),
   }[outcome];
   const rows = counts?.tables ? [`${plural(counts.rows, 'row')} in ${plural(counts.tables, 'table')}`] : [];
   const files = counts?.files || rows.length === 0 ? [plural(counts?.files ?? 0, 'file')] : [];
-  const copy = offsite && { identical: '', failed: style.bad('failed: '), 'not-tried': style.note('not tried: ') };
+  const unchecked = style.note(style.isBrief ? 'could not be checked: ' : 'not tried: ');
+  const copy = offsite && { identical: '', failed: style.bad('failed: '), 'not-tried': unchecked };
   return [
     `${head} the backup of ${style.bold(printable(target))}${takenAt === null ? '' : ` as of ${dateTimeOf(takenAt)}`}`,
     ...table([

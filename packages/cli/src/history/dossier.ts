@@ -14,7 +14,7 @@ export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
   return [
     ...section('Source', sourceRows(plan), style),
     ...section('Build', [...prebuiltRows(plan, String), ...buildRows(plan, release)], style),
-    ...section('Seal', sealRows(dossier), style),
+    ...section('Seal', sealRows(dossier, style), style),
     ...section('Launch', launchRows(plan), style),
     ...section('Process', processRows(dossier, style), style),
   ];
@@ -60,7 +60,13 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build 
   ];
 }
 
-function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer): SectionRow[] {
+function sealRows(
+  { plan, release, sealedAt, transaction, directory, receipt }: DossierAnswer,
+  { isBrief }: Style,
+): SectionRow[] {
+  const meaning = isBrief
+    ? 'the record that it was ready to go live'
+    : 'the observer’s receipt that it was admitted on';
   const sealer = (plan.prebuilt ?? plan.package) === undefined ? 'builder' : 'sealer';
   return [
     ['release', release.release],
@@ -70,7 +76,7 @@ function sealRows({ plan, release, sealedAt, transaction, directory, receipt }: 
     [sealer, release.sealedBy],
     ['provenance', `${release.provenance}, signed by the ${sealer}`],
     ['sealed', `${sealedAt} in ${transaction}`],
-    ...(receipt === null ? [] : [['ready', `${receipt}, the observer’s receipt that it was admitted on`] as const]),
+    ...(receipt === null ? [] : [['ready', `${receipt}, ${meaning}`] as const]),
   ];
 }
 

@@ -65,7 +65,7 @@ export class BackupDownloads {
       download.actor !== actor
     ) {
       const remedy = 'Start the download again.';
-      return refused(refusal('role-insufficient', 'This ticket was used already, or has expired.', { remedy }));
+      return refused(refusal('role-insufficient', 'This download link was used already, or has expired.', { remedy }));
     }
     download.cancelExpiry();
     delete download.cancelExpiry;

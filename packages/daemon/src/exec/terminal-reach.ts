@@ -13,10 +13,10 @@ export async function whyNoTerminal(
   const command = `Run \`idunn exec ${target}${container === undefined ? '' : ` ${container}`}\` on your computer.`;
   const grants = projectOf(launch)?.grants.filter(reachesMachine) ?? [];
   if (grants.length > 0) {
-    const reason = `The page opens no terminal in ${target}, whose containers reach the server: ${grants.join(', ')}.`;
+    const reason = `No terminal can open in ${target}, whose containers reach the server: ${grants.join(', ')}.`;
     return refusal('role-insufficient', reason, { remedy: command });
   }
   if (launch.program.kind === 'image' || !(await runsAsRoot())) return null;
-  const reason = `The page opens no terminal in ${target}, because it runs as root on the server.`;
+  const reason = `No terminal can open in ${target}, because it runs as root on the server.`;
   return refusal('role-insufficient', reason, { remedy: `${command} Or give the service a user of its own.` });
 }

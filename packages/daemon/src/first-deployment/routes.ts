@@ -15,7 +15,7 @@ export function firstDeploymentRoutes(server: FastifyInstance, parts: ApiParts, 
   server.addHook('preClose', async () => closing.abort());
   const depsWith = (signal: AbortSignal) =>
     parts.drafting && { ...parts.drafting, parts, signal: AbortSignal.any([signal, closing.signal]) };
-  const unable = () => refused(refusal('feature-not-yet-supported', 'This daemon writes no bindings.'));
+  const unable = () => refused(refusal('feature-not-yet-supported', 'This server cannot add services.'));
 
   serve('getFirstDeployment', { knows }, async ({ params, signal }) => {
     const deps = depsWith(signal);

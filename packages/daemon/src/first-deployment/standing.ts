@@ -19,7 +19,7 @@ async function readStage({ context, parts }: FirstDeps, target: string) {
   const reading = await context.fleet.readFor(target);
   if (!reading.ok) return reading;
   const bound = reading.value.fleet.bindings.get(target);
-  if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+  if (bound === undefined) return refused(refusal('target-not-bound', `There is no service ${target}.`));
   // The running deployment is read first. If it ends meanwhile, the history has it.
   const running = (await parts.engine.target(target))?.transaction?.id;
   const addition = await readAddition(parts, target);

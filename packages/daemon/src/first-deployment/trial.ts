@@ -53,7 +53,7 @@ export async function tryFirst(deps: FirstDeps, trials: FirstTrials, request: Re
     if (!NO_TRIAL_HERE.test(tried.refusal.code)) return refused(tried.refusal as Refusal);
     await confirmTried(deps, target, commit);
     const what = `Idunn could not start the app: ${tried.refusal.reason}`;
-    const findings = [{ what, remedy: 'You can deploy without one.', output: '' }];
+    const findings = [{ what, remedy: 'You can deploy without a trial.', output: '' }];
     return ok({ ...about, id: null, works: false, corrections: [], findings, asked: [], recipe: null });
   }
   const result = tried.value;
@@ -96,7 +96,7 @@ export async function confirmTried({ parts, signal }: FirstDeps, target: string,
 async function readSources({ drivers, signal }: FirstDeps, { binding: { target, source, compose } }: BindingDocument) {
   if (compose !== undefined || !isFromGit(source) || !source.recipe.endsWith(RECIPE)) {
     const remedy = 'Deploy it without a trial.';
-    return refused(refusal('feature-not-yet-supported', `${target} has no recipe to try.`, { remedy }));
+    return refused(refusal('feature-not-yet-supported', `Idunn cannot run a trial of ${target}.`, { remedy }));
   }
   const prefix = source.recipe.slice(0, -RECIPE.length).replace(/\/$/, '');
   const asked = { origin: source.origin, ref: source.ref, target };
@@ -105,7 +105,8 @@ async function readSources({ drivers, signal }: FirstDeps, { binding: { target, 
 
 function starter({ parts, signal }: FirstDeps, { target, by, progress }: Request, ref: string): StartOnce {
   return async (request, trying) => {
-    if (signal.aborted) return { ok: false, refusal: { code: 'interrupted', reason: 'It was ended.', remedy: '' } };
+    if (signal.aborted)
+      return { ok: false, refusal: { code: 'interrupted', reason: 'The trial was stopped.', remedy: '' } };
     // The app's output suggests these names, and Idunn's wrappers read some variables before they drop their rights.
     const locked = lockedRefusal(
       Object.entries(request.variables ?? {}).map(([name, value]) => [

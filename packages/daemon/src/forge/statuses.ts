@@ -1,6 +1,7 @@
 import { admissionsOf, type EngineApi, flipsOf, type TransactionEvent } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import { describeMigration } from '@idunn/client/database-words';
+import { shownCode } from '@idunn/client/words';
 import { messageOf, Turns } from '@idunn/kernel';
 import type { DaemonContext } from '../context.ts';
 import { readRecord } from '../records.ts';
@@ -39,7 +40,7 @@ export class Statuses {
 
   report({ service, commit, state, url, migration, refusal }: CommitReport, of: keyof typeof HEADLINES): void {
     if (!COMMIT.test(commit)) return;
-    const headline = HEADLINES[of][state] + (refusal ? ` (${refusal.code})` : '');
+    const headline = HEADLINES[of][state] + (refusal ? ` (${shownCode(refusal.code)})` : '');
     const description = migration ? `${headline}. ${describeMigration(migration)}` : headline;
     const send = (status: CommitStatus): Promise<SendResult> => this.#send(service, status);
     const queue = this.#outboxes.get(service) ?? outbox(send, this.#context.machine.timers, this.#stopped);

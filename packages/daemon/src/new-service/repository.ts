@@ -29,7 +29,7 @@ export async function openRepository<T>(
   const typed = !root && wishes.origin.startsWith('~/') ? join(home, wishes.origin.slice(2)) : wishes.origin;
   const transport = parseOrigin(typed.startsWith('/') ? resolve(typed) : typed)?.transport;
   if (isInvited && transport !== 'https' && transport !== 'ssh') {
-    const reason = 'This is no address of a Git host. An invited person cannot deploy from a path on the server.';
+    const reason = 'This is not a Git host’s address. An invited person cannot deploy from a path on the server.';
     const remedy =
       'Push the repository to a Git host, and give its SSH address, or its https address without a password.';
     return refused(refusal('request-invalid', reason, { remedy }));

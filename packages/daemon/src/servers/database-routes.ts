@@ -22,7 +22,7 @@ export function databaseRoutes(server: FastifyInstance, parts: ApiParts, knows: 
     const [context, password] = [parts.drafting?.context, observed.value.find((one) => one.name === name)?.password];
     const remedy = 'Look it up where you have set it.';
     if (context === undefined || !password)
-      return refused(refusal('request-invalid', `Idunn knows no password of ${name}.`, { remedy }));
+      return refused(refusal('request-invalid', `Idunn does not know the password of ${name}.`, { remedy }));
     const why = isSession(request) && (await whyReachesMachine(context, target, remedy));
     if (why) return refused(why);
     const entry = { kind: 'database.password-shown', subject: target, atMs: parts.clock.wallMs(), body: { name } };

@@ -36,7 +36,7 @@ function previewNotes({ previews }: Binding): string[] {
 
 function limitNotes({ target, compose }: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
   const notes = limits.flatMap(({ container, memoryBytes, cpuMillis }) => [
-    ...(memoryBytes ? [`If ${container ?? target} needs over ${bytes(memoryBytes)} of memory, it is ended.`] : []),
+    ...(memoryBytes ? [`If ${container ?? target} needs over ${bytes(memoryBytes)} of memory, it is killed.`] : []),
     ...(cpuMillis ? [`${container ?? target} gets at most ${plural(cpuMillis / 1_000, 'CPU core')}.`] : []),
   ]);
   if (compose) return [...notes, 'Where you set no limit, that of the compose file applies.'];
@@ -45,7 +45,8 @@ function limitNotes({ target, compose }: Binding, limits: NonNullable<ChangeSett
 
 function healthNotes({ compose, health, continuity }: Binding): string[] {
   const path = compose?.health ?? health?.path;
-  if (path === undefined) return [compose ? '/ must answer without a server error.' : 'The app’s own check applies.'];
+  if (path === undefined)
+    return [compose ? 'The path / must answer without a server error.' : 'The app’s own check applies.'];
   const hungMs = continuity.failed_after_ms;
   return [
     `A version goes live only if ${path} answers with the status ${compose ? '200 to 399' : '200 or 204'}.`,
@@ -61,7 +62,7 @@ function backupNotes(binding: Binding, fleet: Fleet, nowMs: number): string[] {
   return [
     nextMs === null
       ? 'Idunn takes no more scheduled backups.'
-      : `${whose} next time is ${dateTimeOf(new Date(nextMs).toISOString())}.`,
+      : `${whose} next backup is at ${dateTimeOf(new Date(nextMs).toISOString())}.`,
     `The server keeps ${plural(keep, 'scheduled backup')}, and as many from deployments. Idunn deletes older ones.`,
   ];
 }

@@ -43,7 +43,7 @@ export async function withRepository(
   const transport = parseOrigin(origin)?.transport;
   if (transport !== 'https' && transport !== 'ssh')
     return invalid(
-      'This is no address of a Git host.',
+      'This is not a Git host’s address.',
       'Give its SSH address, or its https address without a password.',
     );
   const byCommand = `Change the repository with \`idunn edit ${target}\`.`;

@@ -52,7 +52,7 @@ export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<
   if (source.selection !== 'ref-head' || binding.prebuilt !== undefined)
     locked['deployOnPush'] = 'This app deploys only commits that are pinned, signed or built elsewhere.';
   if (refusedCell('previews', placesOfBinding(binding)) !== null)
-    locked['previews'] = 'Only an app on the main server has previews, and none in a region or a cluster.';
+    locked['previews'] = 'Previews work only for apps on the main server, outside regions and clusters.';
   if (hasServerAccess(binding, isRootDaemon)) {
     const command = `\`idunn edit ${target}\``;
     locked['repository'] =

@@ -11,7 +11,7 @@ import { changedKeys, planEdit, type ReviewedEdit, refusedIfStale, type Settings
 /** Reads the file itself, so that a binding with a fault can be repaired. */
 export async function readBindingText({ context }: SettingsDeps, target: string): Promise<Outcome<BindingText>> {
   const { fleet, targets } = await context.fleet.read();
-  if (!targets.includes(target)) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+  if (!targets.includes(target)) return refused(refusal('target-not-bound', `There is no service ${target}.`));
   const bound = fleet.bindings.get(target);
   const production = bound?.binding.preview_of;
   if (production !== undefined) {

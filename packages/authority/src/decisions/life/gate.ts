@@ -68,7 +68,7 @@ function endScaling({ state, target }: TransactionRecord, e: DeployEvidence): De
   const { admitted, down } = e.target;
   const why =
     admitted === null
-      ? refusal('nothing-to-scale', `${target} was taken down: ${down?.reason ?? 'nothing of it is admitted.'}`)
+      ? refusal('nothing-to-scale', `${target} was taken down: ${down?.reason ?? 'it has no live version.'}`)
       : whyNotPermitted(e, admitted.build, 'restart');
   return why === null ? null : conclude(state, 'aborted', resultAbout(admitted, why));
 }

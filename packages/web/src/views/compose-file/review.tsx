@@ -46,7 +46,7 @@ export function Review({
       <ClosedPorts target={project.target} ports={project.survey.closedPorts} />
       {neededGrants.length > 0 && (
         <div className="notice warn">
-          <p>The file reaches the machine. Next, Idunn shows the command by which you allow that.</p>
+          <p>The file needs access to the server. The next step shows the command that allows it.</p>
           <ul>
             {neededGrants.map(({ grant, because }) => (
               <li key={grant}>{because}</li>

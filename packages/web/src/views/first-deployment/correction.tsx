@@ -15,7 +15,7 @@ import { Trial, useTrial } from './trial.tsx';
 
 const SETTINGS = [
   ['website', 'Website', 'A container and the port on which it listens, such as web:3000.'],
-  ['containerPort', 'Container port', 'Where the app listens. If this is empty, the image tells.'],
+  ['containerPort', 'Container port', 'Where the app listens. If empty, Idunn uses the port that the image exposes.'],
   ['health', 'Health path', 'Answers 200 while the app is healthy.'],
 ] as const;
 
@@ -102,7 +102,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
 export function Permission({ first: { target, commit, neededGrants }, onSent }: Omit<Props, 'isPasted'>) {
   const grants = neededGrants.flatMap(({ grant }) => ['--grant', grant]);
   return (
-    <Section title="It needs your permission" hint="The compose file reaches beyond its own containers.">
+    <Section title="It needs your permission" hint="The compose file asks for access to the server.">
       <ul>
         {neededGrants.map(({ grant, because }) => (
           <li key={grant}>{because}</li>

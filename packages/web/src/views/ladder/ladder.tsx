@@ -1,6 +1,6 @@
 import './ladder.css';
 import type { LadderAnswer, RungAnswer } from '@idunn/client';
-import { abridged } from '@idunn/client/words';
+import { abridged, hasInternalTerm } from '@idunn/client/words';
 import { useAsked } from '../../asking.ts';
 import { CommandLine } from '../../components/command.tsx';
 import { Ago, Health, Prose, Refusal } from '../../components/index.ts';
@@ -58,7 +58,11 @@ function Drawn({ ladder: { file, places, topology, readAt } }: { readonly ladder
                 <td>
                   <State observation={observation} />
                 </td>
-                <td>{'code' in observation && <span className="tag">{observation.code}</span>}</td>
+                <td>
+                  {'code' in observation && !hasInternalTerm(observation.code) && (
+                    <span className="tag">{observation.code}</span>
+                  )}
+                </td>
                 <td className="wide">
                   <Prose text={'detail' in observation ? observation.detail : 'Nothing runs in this slot.'} />
                 </td>

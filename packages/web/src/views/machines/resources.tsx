@@ -56,7 +56,7 @@ function Load({ machine }: { readonly machine: string }) {
       </div>
       {usage?.ok && capacity === null && (
         <p className="notice warn">
-          {machine} sends no readings now. If its agent is connected and this stays, upgrade the agent.
+          {machine} sends no readings now. If this lasts while its agent is connected, upgrade the agent.
         </p>
       )}
       <ChartGrid metrics={metrics} usage={usage} deployments={[]} />

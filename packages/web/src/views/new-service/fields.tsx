@@ -38,7 +38,7 @@ export const VariableFields = () => (
       <Field label="Variables" hint="NAME=value on each line.">
         <textarea name="Variables" rows={3} spellCheck={false} />
       </Field>
-      <Field label="Secrets" hint="The same, but stored encrypted. Put passwords and keys here.">
+      <Field label="Secrets" hint="Variables that are stored encrypted. Put passwords and keys here.">
         <textarea name="Secrets" rows={3} spellCheck={false} autoComplete="off" />
       </Field>
     </div>

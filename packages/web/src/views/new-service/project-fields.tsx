@@ -8,7 +8,7 @@ export const PasteFields = () => (
     <TextField label="Name" name="target" placeholder="wiki" required />
     <FileField
       label="Text of the compose file"
-      hint="A template of Coolify’s works as it is."
+      hint="A Coolify template works as it is."
       name="text"
       rows={14}
       required

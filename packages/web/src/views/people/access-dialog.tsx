@@ -57,7 +57,7 @@ export function AccessDialog({ person, ...handlers }: AccessProps) {
         <div className="field" role="group" aria-label="Services">
           <span className="label">Services (at least one)</span>
           <small className="muted">
-            An app includes its databases and other parts, also later ones, unless another app uses them too.
+            Access to an app covers its databases and other parts, even those added later, unless another app uses them.
           </small>
           {names.map((one) => (
             <label key={one}>

@@ -52,7 +52,7 @@ function follow({ target, deployment }: SettingsChange): void {
     report('Starting the app with the change…');
     const ended = await awaitTransaction(deployment.transaction);
     if (ended.ok) return { tone: 'good', text: 'The change is live.' };
-    const text = 'Saved, but not live. Correct it or change it back, or the next deployment uses it.';
+    const text = 'Saved, but not live. The next deployment uses this setting, so correct or undo it first.';
     return { tone: 'bad', text, refusal: ended.refusal };
   }
   startTask(settingsTask(target), outcome, { isDurable: true });

@@ -45,7 +45,7 @@ function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; read
       </label>
       <p className={deleteState ? 'notice warn' : 'muted'}>
         {deleteState
-          ? 'All that was written since the last backup is lost. Idunn takes no new one.'
+          ? 'All that was written since the last backup is lost. Idunn takes no final backup.'
           : 'The data stays on the disk. This page cannot delete it later, or give a new app the same name.'}
       </p>
     </FormDialog>

@@ -27,7 +27,7 @@ export const Limits = ({ settings: { limits, live }, button }: SettingsCardProps
     hint="Keeps one app from taking the whole server."
     action={limits.length > 0 && button('Change', LimitsDialog)}
   >
-    {limits.length === 0 && <p>Idunn knows the containers after the first deployment.</p>}
+    {limits.length === 0 && <p>You can set limits after the first deployment.</p>}
     <Facts
       of={{
         ...Object.fromEntries(limits.flatMap(factsOf)),

@@ -105,7 +105,7 @@ function BucketDialog({ settings: { target, offsite }, onClose }: SettingsDialog
           hint="The endpoint and the bucket’s name, such as https://s3.eu-central-1.amazonaws.com/my-backups."
           onChange={(event) => setBucket(event.target.value)}
         />
-        <TextField label="Region" name="region" hint="Only if the address does not tell it." />
+        <TextField label="Region" name="region" hint="Needed only if the address has no region in it." />
         <TextField required label="Access key ID" name="id" />
         <TextField required label="Secret access key" name="secret" type="password" />
         {offsite && <p>All apps then upload to this bucket. Your recovery key stays, and no old backup is moved.</p>}

@@ -84,7 +84,7 @@ export function PreviewsDialog(props: SettingsDialogProps) {
           label="Branches"
           name="branches"
           defaultValue={before.branches.join(' ')}
-          hint="* means all. If empty, you ask for each."
+          hint="* means all. If empty, you start each preview yourself."
         />
         <TextField required label="At most" name="max" type="number" min={1} max={100} defaultValue={before.max} />
       </div>
@@ -106,7 +106,12 @@ export function PreviewsDialog(props: SettingsDialogProps) {
       <details>
         <summary>Seed command and variables</summary>
         <div className="stack">
-          <TextField label="Seed command" name="seed" defaultValue={lineOf(before.seed)} hint="Fills a new preview." />
+          <TextField
+            label="Seed command"
+            name="seed"
+            defaultValue={lineOf(before.seed)}
+            hint="Adds test data to a new preview."
+          />
           <Variables before={before.variables} />
         </div>
       </details>

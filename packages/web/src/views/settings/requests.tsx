@@ -34,7 +34,7 @@ function readPath(form: FormData): SettingsEdit {
 
 function HealthDialog(props: SettingsDialogProps) {
   const { healthPath, grants } = props.settings;
-  const hint = `Such as /health. If it is empty, ${grants ? 'Idunn asks for /' : 'the app’s own check applies'}.`;
+  const hint = `Such as /health. If empty, ${grants ? 'Idunn checks the path /' : 'the app’s own check applies'}.`;
   return (
     <ChangeDialog {...props} title="Health check" read={readPath}>
       <TextField label="Path" name="path" defaultValue={healthPath ?? ''} hint={hint} />

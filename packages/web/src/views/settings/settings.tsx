@@ -99,7 +99,7 @@ const Grants = ({ target, grants }: { readonly target: string; readonly grants: 
       ))}
       {grants.length === 0 && 'Nothing.'}
     </div>
-    <p className="muted">Only the command line gives more. A deployment that needs more names the grant.</p>
+    <p className="muted">Only the command line can allow more. If a deployment needs more, it says what to allow.</p>
     <Command text={`idunn up ${target} --grant GRANT`} />
   </Section>
 );

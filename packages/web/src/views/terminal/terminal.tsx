@@ -29,7 +29,8 @@ function Ending({ end }: { readonly end: ShellEnd }) {
       {text}
     </p>
   );
-  if (end.kind === 'lost') return notice('The terminal has ended, because its connection or your session did.');
+  if (end.kind === 'lost')
+    return notice('The terminal has ended, because the connection was lost or you were logged out.');
   if (end.kind === 'exited')
     return notice(`The shell has exited${end.exitCode ? ` with code ${end.exitCode}` : ''}.`, '');
   if (end.refusal.code === 'exec-not-serving') {
