@@ -162,18 +162,18 @@ export class RouteSettingsKeeper {
     const wanted = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),
-      ...(noindex && { noindex }),
       ...(sleep && { sleep }),
       ...(!isLogged && { accessLog: false as const }),
     };
+    const newer = { ...(noindex && { noindex }), ...(compress && { compress }) };
     this.#missed.delete(target);
     const hasOwnRouter = route !== null && !this.#hosts.hasFilesHere(machine);
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
-      let applied = await send(compress ? { ...wanted, compress } : wanted);
+      let applied = await send({ ...wanted, ...newer });
       // An older agent refuses all settings for one unknown field, and maintenance must still reach it.
-      if (compress && applied?.ok === false && applied.refusal.code === 'agent-too-old') {
-        this.#context.log.warn({ target, machine }, 'the agent is too old to compress answers; upgrade it');
+      if (applied?.ok === false && applied.refusal.code === 'agent-too-old') {
+        this.#context.log.warn({ target, machine, ...newer }, 'the agent is too old for these settings; upgrade it');
         applied = await send(wanted);
       }
       if (applied?.ok === true) continue;

@@ -15,6 +15,12 @@ test('a failure has lego’s last message without the credentials', () => {
   }
 });
 
+test('a provider’s refusal is named as that', () => {
+  for (const output of outputsOf('[*.a.test] acme: error presenting token: desec: 403')) {
+    assert.equal(errorOfLego(output, {}, 0).fault.reason, 'The DNS provider did not add the TXT record: desec: 403.');
+  }
+});
+
 test('a rate limit holds until the time that the authority names', () => {
   const error = 'acme: error: 429 :: urn:ietf:params:acme:error:rateLimited :: retry after 2027-01-03 10:00:00 UTC';
   for (const output of outputsOf(error)) {

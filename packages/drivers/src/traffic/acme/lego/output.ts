@@ -17,6 +17,11 @@ export function errorOfLego(output: string, credentials: Readonly<Record<string,
     const until = /retry after (\d{4}-[\d-]+ [\d:]+ UTC)/.exec(limit)?.[1];
     return errorOfAnswer(429, { detail: limit }, until, nowMs);
   }
+  const ofProvider = /error presenting token[^:]*: (.*)/s.exec(message)?.[1];
+  if (ofProvider !== undefined) {
+    const reason = `The DNS provider did not add the TXT record: ${problemOf({ detail: ofProvider }).detail}.`;
+    return new OrderError('certificate-refused', reason);
+  }
   // These words only say that the order failed.
   const { detail } = problemOf({ detail: message.replace(/^.*one or more domains had a problem:/s, '') });
   const hint = detail.includes('unrecognized DNS provider')
