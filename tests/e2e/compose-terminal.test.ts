@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
 import { openShell } from '../../proofs/lib/page/shell.ts';
 import { linkOf } from '../../proofs/lib/page/visit.ts';
+import { ALL_ON_AGENT } from './lib/compose-agent.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 import { ALL_RUNNING, GUESTBOOK, shown, statesOf } from './lib/guestbook.ts';
@@ -22,6 +23,12 @@ test('the page opens a terminal in a chosen container, and leaves no process the
   await settled();
   await page.goto('/services/guestbook?tab=terminal');
   await page.getByLabel('Container').selectOption('sidecar');
+  if (ALL_ON_AGENT) {
+    await page.getByRole('button', { name: 'Open terminal' }).click();
+    await page.getByText('--allow powers=exec').first().waitFor();
+    // For a command, the test's helper follows that remedy as the agent's owner.
+    await project.must('exec', 'guestbook', '--', 'true');
+  }
 
   const { run, startJobs } = await openShell(page);
   await run('ps', 'sleep 1d');

@@ -65,4 +65,7 @@ test('the page gets no shell that reaches the machine', async () => {
   assert.equal(await opens(true, 'artifact'), false);
   assert.equal(await opens(true, 'image', ['root', 'port:0.0.0.0:22']), true);
   assert.equal(await opens(false, 'image', ['engine-socket']), false);
+  const manager = { driver: 'container', mounts: [{ source: '/srv' }], devices: [] };
+  const launch = { program: { kind: 'image' }, manager } as unknown as Plan['launch'];
+  assert.notEqual(await whyNoTerminal({ target: 'shop', launch }, undefined, async () => false), null);
 });
