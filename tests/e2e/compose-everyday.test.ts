@@ -111,6 +111,21 @@ test('a project in everyday use', { skip }, async (t) => {
     );
   });
 
+  await t.test('the disk’s contents have its data, and Docker’s images and build cache', async () => {
+    const status = await fleet.client.status();
+    const machine = status.ok ? status.value.targets.find(({ target }) => target === 'guestbook')?.machine : undefined;
+    const answer = await until(
+      () => fleet.client.machineDisks(machine?.name ?? 'local'),
+      (one) => !one.ok || !one.value.isMeasuring,
+      PATIENTLY,
+    );
+    const contents = answer.ok ? answer.value.disks.flatMap((disk) => disk.contents) : [];
+    const measured = contents.flatMap(({ kind, target, isPartial }) => (isPartial ? [] : `${kind} ${target}`));
+    for (const one of ['data guestbook', 'builds guestbook', 'images null', 'build-cache null']) {
+      assert.ok(measured.includes(one), JSON.stringify(answer));
+    }
+  });
+
   await t.test('domain add gets a certificate and replaces no container, and a rollback keeps it', async () => {
     await project.must('up', 'guestbook');
     const [ca, before] = [await pebble.root(), await project.containers()];

@@ -142,6 +142,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     incidents: (query: { subject?: string; all?: boolean } = {}) => ask('listIncidents', { query }),
     /** The dependency graph of a target, `profile:NAME` or the fleet. Reads the sources of stopped targets. */
     graph: (subject?: string) => ask('getGraph', { query: { subject } }),
+    /** What fills a machine's disks. Ask again while it `isMeasuring`. */
+    machineDisks: call('getMachineDisks'),
     /** A service's history: by default the last hour. `until` is a time in ISO 8601. */
     usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string } = {}) =>
       ask('getUsage', { of: target, query }),

@@ -35,9 +35,12 @@ function web1(receipts: Record<string, string>, silent = '') {
     },
   };
   const deps = { context, requester: async () => 'user:ada' };
-  const forwarder = new Forwarder(deps as never, { settings: { machine: 'web1' }, region, peers } as never);
+  const forwarder = new Forwarder(
+    deps as never,
+    { settings: { machine: 'web1' }, region, peers, view: region.view } as never,
+  );
   const api = fastify();
-  for (const path of ['/v1/commands', '/v1/transactions/:id', '/v1/status']) {
+  for (const path of ['/v1/commands', '/v1/transactions/:id', '/v1/status', '/v1/machines/:name/usage']) {
     api.all(path, async (request, reply) => ((await forwarder.answer(request, reply)) ? reply : { member: 'web1' }));
   }
   async function answerer(url: string, body?: object): Promise<string> {
@@ -65,4 +68,10 @@ test('a transaction is followed on the member whose receipt names it', async () 
   await down();
   assert.equal(await answerer('/v1/transactions/tx-own'), 'web2');
   assert.equal(await answerer('/v1/transactions/tx-other'), 'web1');
+});
+
+test('each member answers for its own machine, and no other in its place', async () => {
+  const { answerer } = web1({}, 'web2');
+  const answers = ['web1', 'web2', 'web3', 'local'].map((name) => answerer(`/v1/machines/${name}/usage`));
+  assert.deepEqual(await Promise.all(answers), ['web1', 'member-unreachable', 'web3', 'web1']);
 });

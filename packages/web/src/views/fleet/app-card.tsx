@@ -1,5 +1,6 @@
 import './app-card.css';
 import type { ServiceSummary } from '@idunn/client';
+import { memo } from 'react';
 import { Link } from 'wouter';
 import { Address } from '../../components/address.tsx';
 import { Health, ServiceHealth } from '../../components/index.ts';
@@ -17,7 +18,22 @@ interface AppCardProps {
   readonly summary: ServiceSummary | undefined;
 }
 
-export function AppCard({ app, ahead, summary }: AppCardProps) {
+/** Each message of the status groups the apps anew, so a card compares what is inside its app. */
+const inputsOf = ({ app, ahead, summary }: AppCardProps): readonly unknown[] => [
+  ahead,
+  summary,
+  app.status,
+  app.elsewhere,
+  ...app.parts,
+  ...app.previews,
+];
+
+export const AppCard = memo(Card, (before, now) => {
+  const [earlier, inputs] = [inputsOf(before), inputsOf(now)];
+  return earlier.length === inputs.length && inputs.every((input, at) => input === earlier[at]);
+});
+
+function Card({ app, ahead, summary }: AppCardProps) {
   const { status, elsewhere } = app;
   const { target, partOf, previewOf, stagingOf } = status;
   const machine = elsewhere?.home ?? status.machine?.name;

@@ -13,6 +13,9 @@ import { Needs } from './needs.tsx';
 import { FleetNotices } from './notices.tsx';
 import { aheadIn, HEALTHS, isFleetWide, isListed, listed, OBSERVER } from './order.ts';
 
+/** A phone shows no filters above so few apps. */
+const FEW_APPS = 5;
+
 export default function Fleet() {
   const fleet = useFleet();
   const all = useTargets();
@@ -86,7 +89,7 @@ export default function Fleet() {
       )}
       {apps.length > 0 && (
         <>
-          <search className="row fleet-filters">
+          <search className={`row fleet-filters ${apps.length <= FEW_APPS && query.size === 0 ? 'wide-only' : ''}`}>
             <div className="fleet-healths">
               {HEALTHS.filter((each) => counts.has(each) || each === health).map((each) => (
                 <button

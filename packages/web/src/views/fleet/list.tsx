@@ -7,6 +7,8 @@ import type { Ahead } from './order.ts';
 import { useSummaries } from './summaries.ts';
 
 const CARD_PX = 104;
+/** A list of up to this length is drawn whole, so the browser's search finds all of it. */
+const DRAWN_WHOLE = 16;
 /** One request covers the visible cards and their neighbours. Its range moves in steps, and not with each card. */
 const SUMMARIES = { count: 48, step: 8 };
 
@@ -25,7 +27,7 @@ export function AppList({ apps, ahead }: { readonly apps: readonly ListedApp[]; 
     getItemKey: (index) => apps[index]?.status.target ?? index,
     estimateSize: () => CARD_PX,
     scrollMargin: topPx,
-    overscan: 4,
+    overscan: apps.length <= DRAWN_WHOLE ? DRAWN_WHOLE : 3,
     // Asking a new card for its height would lay the page out inside React's commit. ResizeObserver reports it before
     // paint.
     measureElement: (card, entry, { measurementsCache }) =>

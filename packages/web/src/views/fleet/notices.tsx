@@ -1,6 +1,7 @@
 import type { FleetStatus, TargetStatus } from '@idunn/client';
 import { nameOfActor } from '@idunn/client/timeline';
 import { incidentTitle } from '@idunn/client/words';
+import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, counted, dateTimeText } from '../../components/index.ts';
 import { Note, StopNote } from './notes.tsx';
@@ -8,6 +9,7 @@ import { isFleetWide } from './order.ts';
 
 const FAULTS_SHOWN = 5;
 const NAMES_SHOWN = 8;
+const SHORTAGES = ['disk-low', 'disk-full', 'memory-low'];
 
 /** What concerns the whole fleet: its incidents, mistakes in its files, its freeze and hold, and batches. */
 export function FleetNotices({
@@ -33,7 +35,13 @@ export function FleetNotices({
           }
           text={detail}
           remedy={remedy}
-        />
+        >
+          {SHORTAGES.includes(code) && (
+            <Link href="/machines" className="button small">
+              Open Machines
+            </Link>
+          )}
+        </Note>
       ))}
       {faults.slice(0, FAULTS_SHOWN).map(({ file, line, column, message, text }, index) => (
         <Note

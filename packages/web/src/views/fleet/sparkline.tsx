@@ -21,8 +21,7 @@ export const Sparkline = memo(function Sparkline({ summary }: { readonly summary
   const { requests = [], errors = [], memoryBytes = [] } = summary ?? {};
   const isTraffic = requests.some(isMeasured);
   const values = isTraffic ? requests : memoryBytes;
-  const newest = values.findLast(isMeasured);
-  if (newest === undefined) return <div className="sparkline" />;
+  if (!values.some(isMeasured)) return <div className="sparkline" />;
   const top = Math.max(1, ...[...values, ...errors].filter(isMeasured));
   const scaled = (series: Series): Series => series.map((value) => value && Math.ceil((HEIGHT * value) / top));
   const [total, failed] = [sumOf(requests), sumOf(errors)];
@@ -36,8 +35,8 @@ export const Sparkline = memo(function Sparkline({ summary }: { readonly summary
       </svg>
       <figcaption className="row spread muted">
         <span>
-          <strong>{isTraffic ? count(total) : bytes(newest)}</strong>{' '}
-          {isTraffic ? `request${total === 1 ? '' : 's'}` : 'memory'}
+          <strong>{isTraffic ? count(total) : bytes(top)}</strong>{' '}
+          {isTraffic ? `request${total === 1 ? '' : 's'}` : 'peak memory'}
           {failed > 0 && <span className="is-unhealthy">, {count(failed)} failed</span>}
         </span>
         <span>last hour</span>

@@ -11,6 +11,7 @@ import { useLive } from '../../live/index.ts';
 import { APP_KINDS, type DiskShare, type MeasuredDisk, shareOf, sharesByApp, sharesByKind } from './disk-shares.ts';
 
 const APPS_SHOWN = 8;
+const LOW_SHARE = 0.15;
 
 const KINDS = {
   data: {
@@ -43,9 +44,7 @@ const KINDS = {
   },
   rest: {
     title: 'Everything else',
-    advice:
-      'The system, other programs and their containers, and the kept data of removed apps. ' +
-      '`du -xhd2 / | sort -h` on this machine shows where it is.',
+    advice: 'The system, other programs, what containers write outside volumes, and the kept data of removed apps.',
   },
 } as const;
 
@@ -93,7 +92,9 @@ function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
             free of {bytes(totalBytes)} on <code>{mount}</code>
           </span>
         </p>
-        <span className="tag">{Math.round((100 * usedBytes) / totalBytes)} % full</span>
+        <span className={`tag ${freeBytes < totalBytes * LOW_SHARE ? 'warn' : ''}`}>
+          {Math.round((100 * usedBytes) / totalBytes)} % full
+        </span>
       </div>
       <div className="disk-bar" aria-hidden="true">
         <div style={{ width: `${(100 * usedBytes) / totalBytes}%` }}>
@@ -109,6 +110,9 @@ function Kinds({ disk }: { readonly disk: MeasuredDisk }) {
             <dd className="number">{sizeText(share)}</dd>
             <dd className="muted">
               <Prose text={KINDS[share.kind].advice} />
+              {share.kind === 'rest' && (
+                <Prose text={` To find it, run \`du -xhd2 ${mount} | sort -h\` on this machine.`} />
+              )}
             </dd>
           </div>
         ))}
@@ -130,7 +134,7 @@ function Apps({ disk }: { readonly disk: MeasuredDisk }) {
       <Table head={['App, with its databases and previews', ...APP_KINDS.map((kind) => KINDS[kind].title), 'Total']}>
         {apps.slice(0, showsAll ? undefined : APPS_SHOWN).map(({ app, contents, total }) => (
           <tr key={app ?? ''}>
-            <th scope="row">{app === null ? 'Idunn, shared files and removed apps' : <Subject name={app} />}</th>
+            <th scope="row">{app === null ? 'Idunn and shared files' : <Subject name={app} />}</th>
             {APP_KINDS.map((kind) => (
               <td key={kind} className="number" data-label={KINDS[kind].title}>
                 {sizeText(shareOf(contents, kind))}

@@ -10,7 +10,7 @@ import { Table } from '../../components/table.tsx';
 import { useFleet, useLive } from '../../live/index.ts';
 import { Agents } from './agents.tsx';
 import { Clusters } from './clusters.tsx';
-import { Region } from './region.tsx';
+import { Region, RegionWarnings } from './region.tsx';
 import { Resources } from './resources.tsx';
 
 const SEPARATIONS = {
@@ -28,6 +28,7 @@ export default function Machines() {
   return (
     <>
       <h1>Machines</h1>
+      {fleet.region && <RegionWarnings region={fleet.region} />}
       <Resources fleet={fleet} />
       {fleet.region && <Region region={fleet.region} />}
       {fleet.machines && <Agents machines={fleet.machines} />}

@@ -17,8 +17,8 @@ const CAME = {
   fenced: 'Taken over from the silent',
 } as const;
 
-export function Region({ region }: { readonly region: RegionAnswer }) {
-  const { name, bucket, machines, services, headroomBytes, standing, troubles } = region;
+export function RegionWarnings({ region }: { readonly region: RegionAnswer }) {
+  const { bucket, machines, headroomBytes, standing, troubles } = region;
   const lacking = machines.length > 1 ? -(headroomBytes ?? 0) : 0;
   const warnings = [
     standing === 'displaced' && `${region.machine} was declared off, or copied. Reboot it.`,
@@ -28,16 +28,20 @@ export function Region({ region }: { readonly region: RegionAnswer }) {
     lacking > 0 && `If a machine is lost, the others lack ${bytes(lacking)} of memory.`,
     ...troubles.map(({ subject, detail }) => `${subject}: ${detail}`),
   ].filter((text) => text !== false);
+  return warnings.map((text) => (
+    <p key={text} className="notice warn">
+      {text}
+    </p>
+  ));
+}
+
+export function Region({ region }: { readonly region: RegionAnswer }) {
+  const { name, bucket, machines, services } = region;
   return (
     <section className="stack" aria-labelledby="region">
       <h2 id="region">
         Region {name} <span className="muted">{bucket.url}</span>
       </h2>
-      {warnings.map((text) => (
-        <p key={text} className="notice warn">
-          {text}
-        </p>
-      ))}
       <div className="columns">
         {machines
           .toSorted((a, b) => Number(a.state === 'alive') - Number(b.state === 'alive'))

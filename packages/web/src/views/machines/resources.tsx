@@ -11,6 +11,8 @@ import { type Metric, percent } from '../charts/metrics.ts';
 import { RangeChoice, useRange } from '../charts/range.tsx';
 import { Disks } from './disks.tsx';
 
+const isAway = ({ state }: { readonly state: string }): boolean => state === 'silent';
+
 /** The charts and disks of one machine, with a tab for each of the others. */
 export function Resources({ fleet: { machine, machines = [], region } }: { readonly fleet: FleetStatus }) {
   const [query] = useSearchParams();
@@ -21,6 +23,14 @@ export function Resources({ fleet: { machine, machines = [], region } }: { reado
   const current = others.find(({ name }) => name === query.get('machine'))?.name ?? machine;
   return (
     <>
+      {others.filter(isAway).map((one) => (
+        <p key={one.name} className="notice warn">
+          <span>
+            <strong>{one.name} does not answer.</strong>{' '}
+            <a href={'wanted' in one ? '#region' : '#agents'}>See what to do</a>
+          </span>
+        </p>
+      ))}
       {others.length > 0 && (
         <Tabs label="Machines" current={current}>
           <Link href={`/machines?range=${range}`} aria-current={current === machine && 'page'}>
@@ -32,7 +42,7 @@ export function Resources({ fleet: { machine, machines = [], region } }: { reado
               href={`/machines?machine=${name}&range=${range}`}
               aria-current={name === current && 'page'}
             >
-              {name} {state !== 'alive' && state !== 'attached' && <Shape health="unknown" />}
+              {name} {isAway({ state }) && <Shape health="unknown" />}
             </Link>
           ))}
         </Tabs>
@@ -44,11 +54,11 @@ export function Resources({ fleet: { machine, machines = [], region } }: { reado
 }
 
 function Load({ machine }: { readonly machine: string }) {
-  const { rangeMs, stepMs } = useRange();
+  const { name, rangeMs, stepMs } = useRange();
   const path = `/v1/machines/${machine}/usage?rangeMs=${rangeMs}&stepMs=${stepMs}`;
   const usage = useAnswer<MachineHistory>(path, useReadingTurn());
   const capacity = usage?.ok ? usage.value.capacity : null;
-  const metrics = useMemo(() => metricsOf(capacity), [capacity]);
+  const metrics = useMemo(() => metricsOf(capacity, name === 'hour'), [capacity, name]);
   return (
     <section className="stack" aria-label="Charts">
       <div className="row">
@@ -64,11 +74,14 @@ function Load({ machine }: { readonly machine: string }) {
   );
 }
 
-function metricsOf(capacity: MachineHistory['capacity']): readonly Metric[] {
+/** A step keeps its highest reading, so only the last of short steps tells what is used now. */
+function metricsOf(capacity: MachineHistory['capacity'], hasShortSteps: boolean): readonly Metric[] {
   const sizeOf = (top: number | null | undefined): Omit<Metric, 'title' | 'field' | 'colour'> => ({
     kind: 'size',
     format: bytes,
-    ...(top ? { top, caption: `used of ${bytes(top)}` } : { caption: 'last reading' }),
+    ...(top
+      ? { top, caption: `${hasShortSteps ? 'used' : 'recent peak,'} of ${bytes(top)}` }
+      : { caption: 'last reading' }),
   });
   const caption = `of ${capacity ? counted(capacity.cores, 'core') : 'all cores'}, mean`;
   return [
