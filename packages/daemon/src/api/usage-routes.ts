@@ -17,18 +17,26 @@ export function usageRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   const serve = serving(server, parts);
   const lastDeploymentOf = lastDeployments(parts);
 
+  async function summaryOf(target: string): Promise<ServiceSummary> {
+    const { points } = await parts.usage.history(target, { ...LAST_HOUR, untilMs: parts.clock.wallMs() });
+    return {
+      target,
+      requests: points.map(({ requests }) => requests),
+      errors: points.map(({ errors }) => errors),
+      memoryBytes: points.map(({ memoryBytes }) => memoryBytes),
+      deployment: await lastDeploymentOf(target),
+    };
+  }
+
+  /** Reads in turn, so that a deployment never waits behind many reads of the record store. */
   async function summariesHere(targets: readonly string[]): Promise<ServiceSummary[]> {
     const services: ServiceSummary[] = [];
     for (const target of targets) {
-      if (!(await knows(target)).ok) continue;
-      const { points } = await parts.usage.history(target, { ...LAST_HOUR, untilMs: parts.clock.wallMs() });
-      services.push({
-        target,
-        requests: points.map(({ requests }) => requests),
-        errors: points.map(({ errors }) => errors),
-        memoryBytes: points.map(({ memoryBytes }) => memoryBytes),
-        deployment: await lastDeploymentOf(target),
-      });
+      try {
+        if ((await knows(target)).ok) services.push(await summaryOf(target));
+      } catch (err) {
+        server.log.warn({ err, target }, 'the summary of a service could not be read');
+      }
     }
     return services;
   }

@@ -2,7 +2,7 @@ import type { BigIntStats } from 'node:fs';
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isErrno } from '@idunn/kernel';
-import { diskUsage, uncountedBytes } from './disk-usage.ts';
+import { type MeasuredSize, measureTree, uncountedBytes } from './disk-usage.ts';
 import { measureHeadroom } from './headroom.ts';
 
 /** The magic of statfs(2). Each subvolume of one such disk has a device number of its own. */
@@ -21,10 +21,7 @@ export interface DiskPlace extends Owned {
   readonly reportedBytes?: number | null;
 }
 
-interface Content extends Owned {
-  readonly bytes: number;
-  readonly isPartial: boolean;
-}
+type Content = Owned & MeasuredSize;
 
 export interface DiskContents {
   readonly mount: string;
@@ -70,13 +67,15 @@ async function find(place: DiskPlace): Promise<FoundPlace[]> {
 
 async function contentsOf(places: readonly FoundPlace[], signal: AbortSignal): Promise<Content[]> {
   const contents = new Map<string, Content>();
-  const add = ({ kind, target }: Owned, bytes: number | null): void => {
+  const add = ({ kind, target }: Owned, size: MeasuredSize): void => {
     const key = JSON.stringify([kind, target]);
     const before = contents.get(key) ?? { bytes: 0, isPartial: false };
-    const isPartial = before.isPartial || bytes === null;
-    contents.set(key, { kind, target, bytes: before.bytes + (bytes ?? 0), isPartial });
+    const isPartial = before.isPartial || size.isPartial;
+    contents.set(key, { kind, target, bytes: before.bytes + size.bytes, isPartial });
   };
-  for (const place of places) if (place.reportedBytes !== undefined) add(place, place.reportedBytes);
+  for (const { reportedBytes, ...place } of places) {
+    if (reportedBytes !== undefined) add(place, { bytes: reportedBytes ?? 0, isPartial: reportedBytes === null });
+  }
   const toWalk = places.filter(({ reportedBytes }) => reportedBytes === undefined);
   const byPath = Map.groupBy(toWalk, ({ path }) => path);
   const linked = new Set<bigint>();
@@ -85,11 +84,11 @@ async function contentsOf(places: readonly FoundPlace[], signal: AbortSignal): P
     const { kind, target, path, status } = place;
     const skips = (below: string, entry: BigIntStats): boolean =>
       byPath.has(below) || (entry.isDirectory() && entry.dev !== status.dev);
-    const bytes = status.isDirectory()
-      ? await diskUsage(path, signal, { linked, skips })
-      : uncountedBytes(status, linked);
+    const size = status.isDirectory()
+      ? await measureTree(path, signal, { linked, skips })
+      : { bytes: uncountedBytes(status, linked), isPartial: false };
     signal.throwIfAborted();
-    add({ kind, target: others.every((other) => other.target === target) ? target : null }, bytes);
+    add({ kind, target: others.every((other) => other.target === target) ? target : null }, size);
   }
   return [...contents.values()].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }

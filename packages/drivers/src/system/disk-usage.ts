@@ -3,7 +3,7 @@ import { lstat, opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno } from '@idunn/kernel';
 
-/** A larger tree is not measured. */
+/** A walk ends after so many entries. */
 const ENTRY_LIMIT = 1_000_000;
 const BLOCK_BYTES = 512;
 
@@ -14,18 +14,30 @@ interface WalkOptions {
   readonly skips?: (path: string, status: BigIntStats) => boolean;
 }
 
+export interface MeasuredSize {
+  readonly bytes: number;
+  /** Some of it could not be measured. */
+  readonly isPartial: boolean;
+}
+
+/** The size of the whole tree, or `null` if that cannot be told. */
+export async function diskUsage(root: string, signal: AbortSignal): Promise<number | null> {
+  const { bytes, isPartial } = await measureTree(root, signal);
+  return isPartial ? null : bytes;
+}
+
 /**
- * The space that the files below `root` take, as `du` counts it, or `null` if that cannot be told. It follows no link
- * below `root`, and has one call in flight, so that it never competes with the service for the disk.
+ * The space that the files below `root` take, as `du` counts it. It follows no link below `root`, and has one call in
+ * flight, so that it never competes with the service for the disk.
  */
-export async function diskUsage(root: string, signal: AbortSignal, options: WalkOptions = {}): Promise<number | null> {
+export async function measureTree(root: string, signal: AbortSignal, options: WalkOptions = {}): Promise<MeasuredSize> {
   const { limit = ENTRY_LIMIT, linked = new Set<bigint>(), skips } = options;
-  let [bytes, entries] = [0, 0];
+  let [bytes, entries, isPartial] = [0, 0, false];
   const directories = [root];
   for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
     try {
       for await (const entry of await opendir(directory)) {
-        if (++entries > limit || signal.aborted) return null;
+        if (++entries > limit || signal.aborted) return { bytes, isPartial: true };
         const path = join(directory, entry.name);
         // The service may delete a file meanwhile.
         const status = await lstat(path, { bigint: true }).catch(() => null);
@@ -35,10 +47,10 @@ export async function diskUsage(root: string, signal: AbortSignal, options: Walk
       }
     } catch (error) {
       const isSkipped = isErrno(error, 'ENOENT', 'ENOTDIR') || directory === join(root, 'lost+found');
-      if (directory === root || !isSkipped) return null;
+      if (directory === root || !isSkipped) isPartial = true;
     }
   }
-  return bytes;
+  return { bytes, isPartial };
 }
 
 /** The space of one entry, or 0 if `linked` has it under another name. */

@@ -15,7 +15,7 @@ import { Sparkline } from './sparkline.tsx';
 interface AppCardProps {
   readonly app: ListedApp;
   readonly ahead: Ahead;
-  readonly summary: ServiceSummary | undefined;
+  readonly summary: ServiceSummary | null | undefined;
 }
 
 /** Each message of the status groups the apps anew, so a card compares what is inside its app. */
@@ -60,7 +60,11 @@ function Card({ app, ahead, summary }: AppCardProps) {
           )}
         </div>
         <LastDeployment status={status} deployment={summary?.deployment} />
-        <Sparkline summary={summary} />
+        {summary === null ? (
+          <small className="muted">Its history could not be read. The page keeps trying.</small>
+        ) : (
+          <Sparkline summary={summary} />
+        )}
       </div>
       {!elsewhere && (
         <div className="remarks">

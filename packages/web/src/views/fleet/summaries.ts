@@ -12,9 +12,9 @@ const PAUSE_MS = 250;
 const versionOf = ({ transaction, admitted, static: site, asked, failed }: TargetStatus): string =>
   [transaction?.phase, admitted?.admittedAt, site?.flippedAt, asked?.since, failed?.at].join();
 
-/** The charts and last deployments of these services, from one request at a time. */
-export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<string, ServiceSummary> {
-  const [summaries, setSummaries] = useState<ReadonlyMap<string, ServiceSummary>>(new Map());
+/** The charts and last deployments of these services, from one request at a time. `null`: it could not be read. */
+export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<string, ServiceSummary | null> {
+  const [summaries, setSummaries] = useState<ReadonlyMap<string, ServiceSummary | null>>(new Map());
   const [answered, setAnswered] = useState('');
   const isAsking = useRef(false);
   const isStale = useIsStale();
@@ -25,7 +25,8 @@ export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<str
     isAsking.current = true;
     void (async () => {
       const answer = await get<Summaries>(`/v1/summaries?targets=${targets}`);
-      setSummaries(new Map(answer.ok ? answer.value.services.map((one) => [one.target, one]) : []));
+      const read = answer.ok ? answer.value.services : [];
+      setSummaries(new Map(services.map(({ target }) => [target, read.find((one) => one.target === target) ?? null])));
       after(PAUSE_MS, () => {
         isAsking.current = false;
         setAnswered(wanted);

@@ -50,7 +50,7 @@ const KINDS = {
 
 function sizeText(share: DiskShare): string {
   if (share.bytes === 0) return share.isPartial ? 'not measured' : '–';
-  return `${share.isPartial ? 'at least ' : ''}${bytes(share.bytes)}`;
+  return `${share.isPartial ? '≥ ' : ''}${bytes(share.bytes)}`;
 }
 
 export function Disks({ machine }: { readonly machine: string }) {
