@@ -5,7 +5,7 @@ import type { Environment } from '../edge/environment.ts';
 const EVERYDAY: Readonly<Record<string, readonly string[]>> = {
   'Deploy:': ['setup', 'init', 'up', 'rollback', 'restart'],
   'Look:': ['status', 'logs', 'history', 'open', 'doctor'],
-  'Change:': ['env', 'domain', 'edit', 'add', 'exec', 'backup', 'restore'],
+  'Change:': ['env', 'domain', 'add', 'exec', 'backup', 'restore'],
 };
 
 /** The commands as `idunn help --all` lists them. One that is missing here stands under "Other". */
@@ -13,6 +13,7 @@ const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
   ...EVERYDAY,
   'Deployments:': ['try', 'preview', 'plan', 'cancel', 'expire', 'rollout', 'release', 'freeze', 'hold', 'webhook'],
   'Services and their data:': [
+    'edit',
     'secret',
     'maintenance',
     'password',

@@ -20,7 +20,7 @@ export const bucketErrors = entries({
   }),
   'bucket-key-refused': userFinal({
     reason: "The store does not accept the bucket's key.",
-    remedy: 'Copy the access key and the secret key into the credentials file again, or make a new key at the store.',
+    remedy: 'Copy the access key and the secret key again, or make a new key at the store.',
   }),
   'bucket-access-denied': userFinal({
     reason: 'The key may not use the bucket.',

@@ -1,5 +1,5 @@
 import type { Answer, ServiceWishes } from '@idunn/client';
-import { looksSecret } from '@idunn/client/words';
+import { looksSecret, splitWords } from '@idunn/client/words';
 import { listIn, nameIn, textIn } from '../../components/typed.ts';
 
 /** Reads what people paste: a clone or pull command, an address without its scheme, or the page of a branch. */
@@ -17,7 +17,6 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
   const filled = (...names: string[]): object =>
     Object.fromEntries(names.filter(text).map((name) => [name, /port$/i.test(name) ? Number(text(name)) : text(name)]));
   const isImage = text('from') === 'image';
-  const words = [...text('start').matchAll(/(?:"[^"]*"|'[^']*'|\S)+/g)];
   const read = variablesIn(form);
   if (!read.ok) return read;
   const given = read.value;
@@ -30,7 +29,7 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
     ...(text('target') && { target: nameIn(form, 'target') }),
     ...(isImage && { image: { ...filled('containerPort'), volume: listIn(form, 'volume') } }),
     ...(text('token') && { login: { ...filled('user'), token: text('token') } }),
-    ...(text('start') && { start: words.map(([word]) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2')) }),
+    ...(text('start') && { start: splitWords(text('start')) }),
     ...(text('state') && { store: { kind: text('kind') === 'files' ? 'files' : 'sqlite', path: text('state') } }),
     settings: Object.fromEntries(slotted.map((one) => [one.name, one.value])),
     variables: given.filter((one) => !slotted.includes(one)),

@@ -40,9 +40,9 @@ function PushDialog(props: SettingsDialogProps) {
 const NoDomain = () => (
   <div className="notice">
     <p>
-      This works already: Idunn finds each push at its next check. A webhook ends that wait, but your Git host can send
-      one only if this dashboard has a domain. Point a name to the server, run this on your own computer, and reload the
-      page:
+      Without a webhook, Idunn still finds each push at its next check. A webhook ends that wait, but your Git host can
+      send one only if this dashboard has a domain. Point a name to the server, run this on your own computer, and
+      reload the page:
     </p>
     <Command text="idunn dashboard domain deploy.example.org" />
   </div>

@@ -61,7 +61,6 @@ export default function Settings({ status, version }: TabProps) {
   };
   return (
     <div className="stack settings">
-      <TaskNotice task={task} />
       {has('repository') && <Repository {...card} />}
       {has('deployOnPush') && <DeployOnPush {...card} />}
       {has('previews') && <PreviewSettings {...card} />}
@@ -81,6 +80,7 @@ export default function Settings({ status, version }: TabProps) {
       </div>
       {settings.grants && <Grants target={target} grants={settings.grants} />}
       {status.partOf === undefined && <DeleteApp status={status} />}
+      <TaskNotice task={task} />
       {opened && <opened.Dialog settings={opened.settings} onClose={onClose} />}
     </div>
   );
