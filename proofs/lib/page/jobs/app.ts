@@ -9,6 +9,7 @@ import { NO_PEBBLE, startPebble } from '../../../../tests/e2e/lib/pebble.ts';
 import { until } from '../../../../tests/e2e/lib/until.ts';
 import { claim } from '../../proof.ts';
 import type { Tab } from '../browser.ts';
+import { linkOf } from '../visit.ts';
 import { addDiary, press, submit } from './diary.ts';
 import type { GuardedRequest, PageJobs } from './jobs.ts';
 import { askAs, openDevice } from './people-device.ts';
@@ -78,8 +79,8 @@ export const jobs: PageJobs = async (context) => {
   await look('database');
   await admin.page.getByRole('link', { name: 'Backups', exact: true }).click();
   const relayed = await download(admin);
-  const upload = (buffer: Buffer) =>
-    admin.page.locator('input[type=file]').setInputFiles({ name: saved.name, mimeType: 'application/gzip', buffer });
+  const upload = (buffer: Buffer, { page }: Tab = admin) =>
+    page.locator('input[type=file]').setInputFiles({ name: saved.name, mimeType: 'application/gzip', buffer });
   await upload(saved.buffer.subarray(0, -1_000));
   await shows(admin, 'not an intact backup');
   admin.complaints.push(...admin.complaints.splice(0).filter((one) => !/422.*backups\/upload/.test(one)));
@@ -109,6 +110,14 @@ export const jobs: PageJobs = async (context) => {
   );
   await parts.getByText('Your invitation does not cover it.').waitFor();
   const shared = await askAs(mate, '/v1/targets/diary-redis/logs');
+
+  await mate.page.goto(await linkOf(fleet, scope));
+  await mate.page.getByRole('link', { name: 'People' }).waitFor();
+  await mate.page.goto('/services/diary?tab=backups');
+  await upload(saved.buffer, mate);
+  await shows(mate, 'is uploaded and intact');
+  // The outsiders come through the relay, which `idunn open` uses only without a domain.
+  await idunn('dashboard', 'domain', '--remove');
   return {
     claims: [
       claim('the relay and the router deliver the same backup', saved.buffer.equals(relayed.buffer)),

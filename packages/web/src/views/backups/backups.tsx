@@ -115,7 +115,7 @@ function BackupList(props: TabProps) {
       {schedule.keep} of these are kept.
     </>
   ) : (
-    'No backups are scheduled. An admin can schedule them under Settings.'
+    `No backups are scheduled. An admin can schedule them in the settings of ${target}.`
   );
   return (
     <>
