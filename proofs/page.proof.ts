@@ -7,7 +7,8 @@ import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { silenceAnAgent } from './lib/page/agent.ts';
 import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
 import { demoFleet } from './lib/page/demo.ts';
-import { runAllJobs } from './lib/page/jobs/run.ts';
+import { JOBS, QUICK_GROUPS } from './lib/page/jobs/groups.ts';
+import { runGroups } from './lib/page/jobs/run.ts';
 import { REQUESTS, readOverview } from './lib/page/overview.ts';
 import { steerAndRevoke } from './lib/page/stages.ts';
 import { SERVICES, thousand } from './lib/page/thousand.ts';
@@ -42,7 +43,7 @@ export const proof: Proof = {
       scope.after(() => browser.close());
       // The real fleet ends before the page is timed: its services would take the browser's cores.
       const real = await withScope((own) => withRealFleet(browser, own, options, directory));
-      const jobs = await runAllJobs(browser, options, directory);
+      const jobs = await runGroups(quick ? QUICK_GROUPS : Object.keys(JOBS), browser, options, directory);
 
       note(`${SERVICES} made-up services`);
       const crowd = await thousand(browser, real.status, quick ? 5 : 100, directory);

@@ -42,6 +42,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'daemon/previews/address.ts': 1,
     'daemon/previews/bindings.ts': 1,
     'daemon/region/doctor.ts': 1,
+    'daemon/settings/sections.ts': 2,
     'daemon/variables/variables.ts': 1,
     'drivers/runtime/containers/images.ts': 1,
     'drivers/runtime/containers/manager.ts': 1,

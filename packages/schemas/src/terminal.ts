@@ -16,7 +16,7 @@ export const terminalInput = z.discriminatedUnion('kind', [
 
 export const terminalEvent = z.discriminatedUnion('event', [
   ...execEvent.options,
-  z.object({ schema: z.literal('idunn.exec-event/v1'), event: z.literal('ping') }),
+  z.object({ schema: z.literal('idunn.terminal-ping/v1'), event: z.literal('ping') }),
 ]);
 
 export type TerminalRequest = z.infer<typeof terminalRequest>;

@@ -6,7 +6,7 @@ const DRIVERS = 'packages/drivers/src/';
 /** The folders of the drivers that touch one machine. */
 const MACHINE = /^(?:runtime|state|traffic|system|build)\//;
 /** Those among them that serve the whole fleet. */
-const FLEET = /^(?:build\/(?:git|registry)|system\/(?:secrets|keys)|runtime\/observer-link)\//;
+const FLEET = /^(?:build\/(?:git|registry)|system\/(?:secrets|keys)|runtime\/observer-link|traffic\/acme\/lego)\//;
 
 /** Constants and functions of the drivers that touch nothing. */
 const PURE: ReadonlySet<string> = new Set([
@@ -20,6 +20,7 @@ const PURE: ReadonlySet<string> = new Set([
   'isBuildOutput',
   'isFailureLog',
   'isObstacle',
+  'isUploadedBackup',
   'outermost',
   'pulledImages',
   'redactPaths',

@@ -109,7 +109,7 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
   const { outcome, refusal } = result;
   if (outcome === 'unchanged') return { title: `${noun} changed nothing`, tone: 'plain' };
   if (wentWell(outcome)) return { title: done, tone: 'good' };
-  const how = refusal?.code.includes('rehearsal') ? 'stopped on the copy' : (FAILURES[outcome] ?? 'failed');
+  const how = refusal?.code.includes('rehearsal') ? 'stopped in the rehearsal' : (FAILURES[outcome] ?? 'failed');
   return { title: `${noun} ${how}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
 }
 

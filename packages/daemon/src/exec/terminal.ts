@@ -40,7 +40,7 @@ export class PageTerminal {
     const { activation, stdout, ended } = this.#session;
     const ping = (): void => {
       if (++this.#unansweredPings > TERMINAL_LIMITS.unansweredPings) return this.end('caller-gone');
-      send({ schema, event: 'ping' });
+      send({ schema: 'idunn.terminal-ping/v1', event: 'ping' });
       cancelPing = this.#timers.after(TERMINAL_LIMITS.pingMs, ping);
     };
     let cancelPing = this.#timers.after(TERMINAL_LIMITS.pingMs, ping);

@@ -6,8 +6,8 @@ import { type BindingDocument, rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { makeStateDirectories, recordGrant } from '../new-service/add.ts';
 import { isUnused } from '../new-service/unused.ts';
+import { type FirstDeps, readCorrectable } from './progress.ts';
 import { withCorrected } from './settings.ts';
-import { type FirstDeps, readCorrectable } from './standing.ts';
 import { confirmTried, type FirstTrials, type KeptTrial } from './trial.ts';
 
 /** Corrects a service that has never been live, and deploys nothing. */

@@ -19,13 +19,13 @@ export function firstDeploymentRoutes(server: FastifyInstance, parts: ApiParts, 
 
   serve('getFirstDeployment', { knows }, async ({ params, signal }) => {
     const deps = depsWith(signal);
-    return deps === undefined ? unable() : (await import('./standing.ts')).readStanding(deps, params.target);
+    return deps === undefined ? unable() : (await import('./progress.ts')).readProgress(deps, params.target);
   });
   serve('correctFirst', { knows, bodyLimit: WITH_VARIABLES_LIMIT_BYTES }, async ({ params, body, by, signal }) => {
     const [deps, { correctFirst }, requester] = [depsWith(signal), await import('./correct.ts'), await by()];
     if (deps === undefined) return unable();
     const done = await turns.take('corrections', () => correctFirst(deps, trials, { ...body, ...params }, requester));
-    return done.ok ? (await import('./standing.ts')).readStanding(deps, params.target) : done;
+    return done.ok ? (await import('./progress.ts')).readProgress(deps, params.target) : done;
   });
   serve('tryFirst', { knows }, async ({ params: { target }, by, signal, reply }) => {
     const [deps, { tryFirst }, requester] = [depsWith(signal), await import('./trial.ts'), await by()];

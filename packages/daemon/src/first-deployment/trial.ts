@@ -16,7 +16,7 @@ import { type BindingDocument, isFromGit } from '@idunn/release';
 import { onPage } from '../new-service/remedies.ts';
 import { readCommit } from '../new-service/repository.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';
-import { type FirstDeps, readCorrectable } from './standing.ts';
+import { type FirstDeps, readCorrectable } from './progress.ts';
 
 /** What the last trial of each service found. A correction names it by its id, and so brings no edits of its own. */
 export type FirstTrials = Map<string, KeptTrial>;

@@ -3,10 +3,10 @@ import type { TimedLine } from '@idunn/drivers';
 import { pause } from '@idunn/kernel';
 import { type Plan, projectOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
-import type { LoggedRequest } from './line-format.ts';
+import type { RequestInLine } from './line-format.ts';
 import { VISITS_LIMIT, Visits } from './visits.ts';
 
-export type IsHealthCheck = (line: TimedLine, request: LoggedRequest) => Promise<boolean>;
+export type IsHealthCheck = (line: TimedLine, request: RequestInLine) => Promise<boolean>;
 
 const OWN_AGENT = 'idunn-attendant';
 /** A field for the user agent, a well-known one, or the last two fields of the combined log format. */

@@ -1,7 +1,7 @@
 // Reads the level and the request from one line of a program's output. Pure.
 import { stripVTControlCharacters } from 'node:util';
 
-export interface LoggedRequest {
+export interface RequestInLine {
   readonly method: string;
   /** With its query. */
   readonly path: string;
@@ -13,7 +13,7 @@ export interface ParsedLine {
   readonly text: string;
   /** `null` if the line states none. */
   readonly level: 'error' | 'warning' | 'other' | null;
-  readonly request: LoggedRequest | null;
+  readonly request: RequestInLine | null;
 }
 
 type Fields = ReadonlyMap<string, string>;
@@ -92,7 +92,7 @@ function withStatus({ 0: matched, index, input, groups: { method = '', path = ''
   return found === null ? null : { method, path, status: Number(found[1]) };
 }
 
-function requestInFields(fields: Fields): LoggedRequest | null {
+function requestInFields(fields: Fields): RequestInLine | null {
   const [method, path, status] = [field(fields, 'method'), field(fields, 'path'), Number(field(fields, 'status'))];
   if (method !== undefined && path !== undefined && status > 0) return { method, path, status };
   const inMessage = REQUEST.exec(field(fields, 'message')?.slice(0, TEXT_CHARACTERS) ?? '');

@@ -2,7 +2,7 @@
 import { join, posix, resolve } from 'node:path';
 import type { RepositoryLook, RepositoryWishes } from '@idunn/client';
 import type { CommitView } from '@idunn/drivers';
-import { nameOfFolder, pathsOf, projectChoices, RECIPE, readSources } from '@idunn/init';
+import { type Facts, nameOfFolder, pathsOf, projectChoices, RECIPE, readSources } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { parseOrigin } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
@@ -69,7 +69,14 @@ export async function lookAtRepository(
   });
 }
 
-export async function readCommit({ ref, commit, files, read }: CommitView, prefix: string) {
+interface CommitFacts
+  extends Pick<Facts, 'prefix' | 'tracked' | 'texts' | 'unread' | 'workspace' | 'compose'>,
+    Pick<CommitView, 'ref' | 'commit'> {
+  /** The text of the commit's own recipe. */
+  readonly committed: string | null;
+}
+
+export async function readCommit({ ref, commit, files, read }: CommitView, prefix: string): Promise<CommitFacts> {
   const top = prefix === '' ? '' : `${prefix}/`;
   const own = (all: typeof files) => all.flatMap(({ path }) => (path.startsWith(top) ? [path.slice(top.length)] : []));
   const tracked = own(files);

@@ -34,19 +34,3 @@ export interface JobsResult {
 
 /** Does a group of everyday jobs in the page. The daemon must still run when it returns. */
 export type PageJobs = (context: JobsContext) => Promise<JobsResult>;
-
-/** Each module exports `jobs`. */
-export const JOBS: Readonly<Record<string, () => Promise<{ readonly jobs: PageJobs }>>> = {
-  app: () => import('./app.ts'),
-  domains: () => import('./domains.ts'),
-  wildcard: () => import('./wildcard.ts'),
-  timeline: () => import('./timeline.ts'),
-  terminal: () => import('./terminal.ts'),
-  home: () => import('./home.ts'),
-  people: () => import('./people.ts'),
-  settings: () => import('./settings.ts'),
-  configure: () => import('./configure.ts'),
-  data: () => import('./data.ts'),
-  first: () => import('./first.ts'),
-  new: () => import('./new.ts'),
-};

@@ -5,7 +5,7 @@ import { claim, type ProofRun } from '../../proof.ts';
 import { withScope } from '../../stage.ts';
 import { openTab, type Tab } from '../browser.ts';
 import { type AxeReport, inspect, linkOf } from '../visit.ts';
-import { JOBS } from './jobs.ts';
+import { JOBS } from './groups.ts';
 import { tryAsOutsiders } from './outsiders.ts';
 
 /** Runs one group of jobs on a fleet of its own. With a directory it also takes screenshots. */
@@ -44,10 +44,15 @@ export const runJobs = (group: string, browser: Browser, quick: boolean, directo
     }
   });
 
-/** Every group of jobs, as figures and claims of the proof. */
-export async function runAllJobs(browser: Browser, { quick, note }: ProofRun, directory?: string) {
+/** Runs groups of jobs, and returns their figures and claims. */
+export async function runGroups(
+  groups: readonly string[],
+  browser: Browser,
+  { quick, note }: Pick<ProofRun, 'quick' | 'note'>,
+  directory?: string,
+) {
   const results = [];
-  for (const group of Object.keys(JOBS)) {
+  for (const group of groups) {
     note(`everyday jobs: ${group}`);
     results.push(await runJobs(group, browser, quick, directory));
   }

@@ -38,41 +38,65 @@ function optionIn({ Cmd }: EngineConfig, ...names: readonly string[]): string | 
 const orDefault = (value: string | null | undefined, usual: string | null): string | null =>
   value === undefined ? usual : value;
 
+type Login = Omit<DatabaseSettings, 'version'>;
+
+const portIn = (container: EngineConfig, usual: string, ...options: readonly string[]): number | null =>
+  Number.parseInt(orDefault(optionIn(container, '--port', ...options), usual) ?? '', 10) || null;
+
+function postgresLogin(container: EngineConfig): Login {
+  const user = orDefault(settingIn(container, ['POSTGRES_USER', 'POSTGRESQL_USERNAME']), 'postgres');
+  return {
+    port: portIn(container, settingIn(container, ['PGPORT']) ?? '5432', '-p', 'port'),
+    user,
+    database: orDefault(settingIn(container, ['POSTGRES_DB', 'POSTGRESQL_DATABASE']), user),
+    password: settingIn(container, ['POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD']) ?? null,
+  };
+}
+
+function mysqlLogin(container: EngineConfig): Login {
+  const either = (name: string) => settingIn(container, [`MARIADB_${name}`, `MYSQL_${name}`]);
+  const user = orDefault(either('USER'), 'root');
+  return {
+    port: portIn(container, settingIn(container, ['MYSQL_TCP_PORT']) ?? '3306', '-P'),
+    user,
+    database: either('DATABASE') ?? null,
+    password: either(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD') ?? null,
+  };
+}
+
+const redisLogin = (container: EngineConfig): Login => ({
+  port: portIn(container, '6379'),
+  user: null,
+  database: null,
+  password: optionIn(container, '--requirepass') || null,
+});
+
+const mongoLogin = (container: EngineConfig): Login => ({
+  port: portIn(container, '27017'),
+  user: settingIn(container, ['MONGO_INITDB_ROOT_USERNAME']) ?? null,
+  database: null,
+  password: settingIn(container, ['MONGO_INITDB_ROOT_PASSWORD']) ?? null,
+});
+
+const IMAGES: Readonly<
+  Record<DatabaseImageKind, { versionVariable: string; loginOf: (container: EngineConfig) => Login }>
+> = {
+  postgres: { versionVariable: 'PG_VERSION', loginOf: postgresLogin },
+  mysql: { versionVariable: 'MYSQL_VERSION', loginOf: mysqlLogin },
+  mariadb: { versionVariable: 'MARIADB_VERSION', loginOf: mysqlLogin },
+  redis: { versionVariable: 'REDIS_VERSION', loginOf: redisLogin },
+  valkey: { versionVariable: 'VALKEY_VERSION', loginOf: redisLogin },
+  mongo: { versionVariable: 'MONGO_VERSION', loginOf: mongoLogin },
+};
+
 export function databaseSettings(
   kind: DatabaseImageKind,
   container: EngineConfig,
   image: EngineConfig,
 ): DatabaseSettings {
-  const setting = (...names: readonly string[]) => settingIn(container, names);
-  const portOr = (usual: string, ...more: readonly string[]): number | null =>
-    Number.parseInt(orDefault(optionIn(container, '--port', ...more), usual) ?? '', 10) || null;
+  const { versionVariable, loginOf } = IMAGES[kind];
   // A project's .env often has a variable of this name too, so only the image's counts.
-  const packaged = settingIn(image, [kind === 'postgres' ? 'PG_VERSION' : `${kind.toUpperCase()}_VERSION`]);
+  const packaged = settingIn(image, [versionVariable]);
   const version = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(packaged ?? '')?.[1] ?? null;
-  switch (kind) {
-    case 'postgres': {
-      const user = orDefault(setting('POSTGRES_USER', 'POSTGRESQL_USERNAME'), 'postgres');
-      const database = orDefault(setting('POSTGRES_DB', 'POSTGRESQL_DATABASE'), user);
-      const password = setting('POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD') ?? null;
-      return { version, port: portOr(setting('PGPORT') ?? '5432', '-p', 'port'), user, database, password };
-    }
-    case 'mysql':
-    case 'mariadb': {
-      const either = (name: string) => setting(`MARIADB_${name}`, `MYSQL_${name}`);
-      const user = orDefault(either('USER'), 'root');
-      const password = either(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD') ?? null;
-      const port = portOr(setting('MYSQL_TCP_PORT') ?? '3306', '-P');
-      return { version, port, user, database: either('DATABASE') ?? null, password };
-    }
-    case 'redis':
-    case 'valkey': {
-      const password = optionIn(container, '--requirepass') || null;
-      return { version, port: portOr('6379'), user: null, database: null, password };
-    }
-    case 'mongo': {
-      const user = setting('MONGO_INITDB_ROOT_USERNAME') ?? null;
-      const password = setting('MONGO_INITDB_ROOT_PASSWORD') ?? null;
-      return { version, port: portOr('27017'), user, database: null, password };
-    }
-  }
+  return { version, ...loginOf(container) };
 }

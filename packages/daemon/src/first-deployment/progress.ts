@@ -1,4 +1,4 @@
-// Where a new service stands, and what keeps it from going live. All of it is read, so the page keeps nothing.
+// How far a new service has come, and what keeps it from going live. All of it is read, so the page keeps nothing.
 import { outputIn } from '@idunn/client/words';
 import { missingVariablesIn } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -10,7 +10,7 @@ import { correctableIn } from './settings.ts';
 
 export type FirstDeps = NonNullable<ApiParts['drafting']> & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
-type Standing = ApiReply<'getFirstDeployment'>;
+type Progress = ApiReply<'getFirstDeployment'>;
 
 /** The app was built, so a trial gets further than the deployment's own log. */
 const OF_A_START = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
@@ -29,7 +29,7 @@ async function readStage({ context, parts }: FirstDeps, target: string) {
   }
   const { hasServed, transaction } = addition;
   const idle = transaction === null ? 'waiting' : 'failed';
-  const stage: Standing['stage'] = hasServed ? 'deployed' : running === undefined ? idle : 'deploying';
+  const stage: Progress['stage'] = hasServed ? 'deployed' : running === undefined ? idle : 'deploying';
   return ok({ bound, stage, transaction: running ?? transaction });
 }
 
@@ -43,13 +43,13 @@ export async function readCorrectable(deps: FirstDeps, target: string): Promise<
   return refused(refusal('request-invalid', `${target} has been live.`, { remedy: 'Change it under Settings.' }));
 }
 
-export async function readStanding(deps: FirstDeps, target: string): Promise<Outcome<Standing>> {
+export async function readProgress(deps: FirstDeps, target: string): Promise<Outcome<Progress>> {
   const { parts, drivers, signal } = deps;
   const read = await readStage(deps, target);
   if (!read.ok) return read;
   const { bound, stage, transaction } = read.value;
   const { binding } = bound;
-  const standing: Standing = {
+  const standing: Progress = {
     schema: 'idunn.first-deployment/v1',
     target,
     stage,
