@@ -26,7 +26,7 @@ export async function useDnsProvider(scope: Pick<Scope, 'after'>, fleet: Fleet, 
     void json(request).then(async (record) => {
       const { fqdn, value } = record as { fqdn: string; value: string };
       await pebble.setText(fqdn, request.url === '/present' ? value : null);
-      response.end();
+      return response.end();
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

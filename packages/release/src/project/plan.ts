@@ -39,7 +39,8 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
 }
 
 /** The outline of an earlier plan has that plan's limits. */
-function withBoundLimits({ limits: _, ...contract }: ProjectContract, { compose }: Binding): ProjectContract {
+function withBoundLimits(outline: ProjectContract, { compose }: Binding): ProjectContract {
+  const { limits: _earlier, ...contract } = outline;
   const limits = Object.entries(compose?.limits ?? {})
     .filter(([name]) => contract.services.some((service) => service.name === name))
     .map(

@@ -133,7 +133,7 @@ async function limitsAndHealth({ page, fleet, diary, look }: Scene): Promise<Cla
   await submit(page, 'Apply', 'The change is live.');
   const settings = await fleet.client.settings('diary');
   const isLimited = settings.ok && settings.value.live?.limits[0]?.memoryBytes === 300 * 2 ** 20;
-  const wasAsked = (await diary.get())['words']?.includes('h') === true;
+  const wasAsked = (await diary.get())['words'].includes('h');
   return claim('a limit goes live, and the page’s health path replaces the recipe’s', isLimited && wasAsked);
 }
 

@@ -15,7 +15,11 @@ export function redirectInlineStyles(): () => void {
     const sheet = new CSSStyleSheet();
     sheets.add(sheet);
     document.adoptedStyleSheets.push(sheet);
-    return Object.defineProperty(create('template'), 'textContent', { set: (css: string) => sheet.replaceSync(css) });
+    return Object.defineProperty(create('template'), 'textContent', {
+      set(css: string) {
+        sheet.replaceSync(css);
+      },
+    });
   }
 
   Object.assign(document, { createElement });
