@@ -65,7 +65,7 @@ test('a private compose repository gets its variables, its port and an address',
     await page.getByText('How shop will run').waitFor();
     await press('Deploy shop');
 
-    await page.getByText(/^idunn up shop --ref \w+ --grant privileged/).waitFor();
+    await page.getByText(/^idunn --fleet \S+ up shop --ref \w+ --grant privileged/).waitFor();
     await project.commit(FILES);
     await press('Check again');
     await press(/^Deploy$/);
@@ -83,7 +83,7 @@ test('a private compose repository gets its variables, its port and an address',
     await press('Deploy again');
     const url = await page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ }).innerText();
     await page.getByText('Further ports').click();
-    await page.getByText('idunn up shop --grant port:0.0.0.0:6379').waitFor();
+    await page.getByText(' up shop --grant port:0.0.0.0:6379').waitFor();
     await look('deployed');
     assert.doesNotMatch(url, /\/\/(?:127|0)\./);
     assert.equal(await (await fetch(url)).text(), 'Lamps mail.example\n');

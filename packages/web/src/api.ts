@@ -14,13 +14,19 @@ const LONG_MESSAGE_CHARACTERS = 20_000;
 const unreachable = (reason: string): RefusalAnswer => ({
   code: 'daemon-unreachable',
   reason,
-  remedy: 'Run `idunn doctor` on the daemon’s machine. If you came over SSH, check that the connection still stands.',
+  remedy: 'Run `idunn doctor`. If you came over SSH, check that the connection still stands.',
 });
+
+let relayedHost: string | null = null;
+
+/** The ssh address by which the relay of `idunn open` reaches the server. The login's response brings it. */
+export const hostOfRelay = (): string | null => relayedHost;
 
 /** Sends every request of the page. Returns the response on success, and a refusal otherwise. */
 export async function request(path: string, init: RequestInit = {}): Promise<Answer<Response>> {
   const response = await fetch(path, withKey(init)).catch(() => null);
   if (response === null) return { ok: false, refusal: unreachable('the daemon does not answer') };
+  relayedHost = response.headers.get('idunn-ssh-host') ?? relayedHost;
   if (response.ok) return { ok: true, value: response };
   const problem = (await response.json().catch(() => null)) as Partial<Problem> | null;
   if (problem?.refusal !== undefined) noteRefusal(path, problem.refusal);

@@ -7,13 +7,15 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { printLines } from '../render/print.ts';
 
+const FOR_A_SERVER = 'For the dashboard of a server, run idunn open --host USER@SERVER.';
+
 /** The context of `idunn open`. On the local machine it creates a user's first fleet and starts a missing daemon. */
 export async function openStarted(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   let opened = await openContext(environment, options);
   // A named fleet that does not exist is a mistake, not a request for a new one.
   if (!opened.ok && opened.refusal.code === 'fleet-not-found' && opened.refusal.reason.startsWith('no fleet:')) {
     if (environment.root) {
-      const remedy = 'On a server, run idunn setup and then idunn open. To try Idunn, run idunn open as a plain user.';
+      const remedy = `${FOR_A_SERVER} To make this machine a server, run idunn setup and then idunn open.`;
       return declined('fleet-not-found', opened.refusal.reason, remedy);
     }
     const fleet = join(environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config'), 'idunn');
@@ -21,7 +23,7 @@ export async function openStarted(environment: Environment, options: CommonOptio
     if (!placed.ok) return placed;
     const failure = await writeOnce(join(fleet, FLEET_FILE), placed.value.text ?? '').catch(String);
     if (failure) return declined('init-not-written', failure, 'Correct the permissions, and run idunn open again.');
-    printLines(environment.err, [`Made your fleet in ${fleet}.`]);
+    printLines(environment.err, [`Made your fleet in ${fleet}.`, FOR_A_SERVER]);
     opened = await openContext(environment, options);
   }
   if (!opened.ok || opened.value.server !== undefined) return opened;

@@ -38,6 +38,7 @@ export async function open(environment: Environment, target: string | undefined,
   const ports = options.port === undefined ? portsFor(located.directory) : [options.port];
   const relay = isDirect ? null : await startRelay(client, ports);
   if (relay?.ok === false) return refuse(environment, json, relay.refusal);
+  if (relay !== null) relay.value.sshHost = server?.name;
   const stop = new AbortController();
   const stopListening = environment.onInterrupt(() => stop.abort());
   try {

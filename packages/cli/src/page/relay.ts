@@ -21,6 +21,8 @@ export interface Relay {
    * an earlier one.
    */
   session: string;
+  /** The server's address for `--host`. The page puts it into the commands that it shows. */
+  sshHost?: string | undefined;
   close(): void;
 }
 
@@ -65,6 +67,9 @@ async function carry(client: Pick<Client, 'relayPage'>, relay: Relay, asked: Inc
   const opened = await client.relayPage({ port, session, method, url, headers, body, signal: gone.signal });
   if (!opened.ok) return unreachable(answer, opened.refusal);
   const { connection: _, 'keep-alive': __, ...others } = opened.value.headers;
+  // The daemon has refused a foreign `Host` by now, so no other site learns the address.
+  if (relay.sshHost !== undefined && [200, 401].includes(opened.value.statusCode ?? 0))
+    others['idunn-ssh-host'] = relay.sshHost;
   answer.writeHead(opened.value.statusCode ?? 500, others).flushHeaders();
   pipeline(opened.value, answer, () => undefined);
 }

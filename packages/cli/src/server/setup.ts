@@ -52,7 +52,12 @@ export async function setUpServer(
   const next =
     here?.targets[0] !== undefined ? 'status, or for a new service init' : isProject || here === null ? 'up' : 'init';
   const where = idunn === 'idunn' ? '' : ', in the repository of a service';
-  say(...lines, `Next: ${idunn} ${next} --domain NAME${where}`);
+  const command = `${idunn} ${next} --domain NAME${where}`;
+  const steps =
+    here === null
+      ? [`Next: ${idunn} open`, `That opens the dashboard, where you add an app. Or run ${command}.`]
+      : [`For the dashboard, run ${idunn} open`, `Next: ${command}`];
+  say(...lines, ...steps);
   return code;
 }
 

@@ -84,7 +84,7 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
     ? 'up, in a repository with a compose file or Dockerfile; in others, init'
     : 'init, in the repository of a service';
   const next = facts.bindings.length === 0 ? first : 'doctor';
-  if (environment.caller === undefined) say(`Next: ${idunn} ${next}`);
+  if (environment.caller === undefined) say(`For the dashboard, run ${idunn} open`, `Next: ${idunn} ${next}`);
   return finish(true);
 }
 

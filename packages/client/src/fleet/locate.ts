@@ -58,7 +58,7 @@ async function findFleet(request: LocateRequest): Promise<Answer<Located>> {
     `no fleet: neither --fleet nor IDUNN_FLEET is given, no ${POINTER_FILE} is in ${directory} or above, ` +
       `and no ${FLEET_FILE} is in ${configuration} or /etc/idunn`,
     'Name the directory that holds fleet.toml with --fleet or IDUNN_FLEET. ' +
-      'For a server, run idunn setup --host USER@SERVER once in this repository.',
+      'For a server, add --host USER@SERVER, or run idunn setup --host USER@SERVER once in a repository.',
   );
 }
 

@@ -50,6 +50,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/people/role': 'operate',
   'POST /v1/people/link': 'operate',
   'POST /v1/people/remove': 'operate',
+  'GET /v1/page/domain': 'operate',
+  // A session chooses no address to listen on, and cannot take the domain away. The route refuses an invited person.
+  'POST /v1/page/domain': only('name agreeToTerms reason', ({ body }) => (body['name'] === null ? null : 'operate')),
   'GET /v1/version': 'view',
   'GET /v1/fleet': 'view',
   'GET /v1/status': 'view',

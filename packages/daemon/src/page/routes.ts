@@ -5,7 +5,7 @@ import type { FastifyInstance } from 'fastify';
 import { invalid, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';
 import { ownerIn } from '../api/inspect.ts';
-import { isSession, patternOf, visitors } from '../api/requester.ts';
+import { isInvited, isSession, patternOf, visitors } from '../api/requester.ts';
 import { serving } from '../api/serve.ts';
 import { DASHBOARD, readDomain } from './domain-record.ts';
 import type { openPage, PageOptions } from './page.ts';
@@ -78,7 +78,11 @@ export function pageRoutes(
   });
   const domain = async () => (await page()).domain ?? Promise.reject(new TypeError('this API has no router'));
   serve('getDashboardDomain', NO_KEY, async () => ok(await (await domain()).describe()));
-  serve('setDashboardDomain', NO_KEY, async ({ body, by }) => {
+  serve('setDashboardDomain', NO_KEY, async ({ body, by, reply }) => {
+    if (isInvited(reply.request)) {
+      const remedy = 'Ask the server’s owner, who logs in with idunn open.';
+      return refused(refusal('role-insufficient', 'A new domain would make every passkey useless.', { remedy }));
+    }
     const changed = await (await domain()).change(body, await by());
     return changed.ok ? ok(await (await domain()).describe()) : changed;
   });

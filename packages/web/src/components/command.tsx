@@ -1,7 +1,6 @@
 import './command.css';
-import { useLive } from '../live/index.ts';
 import { Copy } from './copy.tsx';
-import { inFleet } from './shell-quote.ts';
+import { usePlaced } from './use-place.ts';
 
 export const CommandLine = ({ line }: { readonly line: string }) => (
   <span className="command-line">
@@ -10,14 +9,5 @@ export const CommandLine = ({ line }: { readonly line: string }) => (
   </span>
 );
 
-/** A command for this page's fleet. It names the fleet, because the machine may have several. */
-export function FleetCommand({ line }: { readonly line: string }) {
-  return (
-    <CommandLine
-      line={inFleet(
-        line,
-        useLive((live) => live.fleet?.directory),
-      )}
-    />
-  );
-}
+/** A command for this page's server and fleet. */
+export const FleetCommand = ({ line }: { readonly line: string }) => <CommandLine line={usePlaced(line)} />;

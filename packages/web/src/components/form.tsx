@@ -5,6 +5,7 @@ import { now } from '../clock.ts';
 import { Copy } from './copy.tsx';
 import { Refusal } from './refusal.tsx';
 import { forgetSeenOutcomes } from './tasks.ts';
+import { usePlaced } from './use-place.ts';
 
 export const newOperationId = (): string => operationIdAt(now(), crypto.getRandomValues(new Uint8Array(16)));
 
@@ -65,12 +66,15 @@ export function useSubmit(): Submission {
   return { isPending, refusal, submit };
 }
 
-export const Command = ({ text, label = 'the command' }: { readonly text: string; readonly label?: string }) => (
-  <div className="command">
-    <code>{text}</code>
-    <Copy text={text} label={label} />
-  </div>
-);
+export function Command({ text, label = 'the command' }: { readonly text: string; readonly label?: string }) {
+  const line = usePlaced(text);
+  return (
+    <div className="command">
+      <code>{line}</code>
+      <Copy text={line} label={label} />
+    </div>
+  );
+}
 
 /** The command that does the same as a dialog. A phone has no room and no use for it. */
 export const SameCommand = ({ words }: { readonly words: readonly string[] }) => (

@@ -4,12 +4,21 @@ import { remedyFor } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { useRoute } from 'wouter';
 import { adviceFor } from './advice.ts';
+import { PageShortcut } from './shortcut.tsx';
+import { shortcutFor } from './shortcuts.ts';
+import { usePlaced } from './use-place.ts';
 
 /** Renders a message from the daemon, with the text between backticks as code. */
-export const Prose = ({ text }: { readonly text: string }) =>
-  text
-    .split(/`([^`]+)`/)
-    .map((piece, index) => (index % 2 === 0 ? withoutIds(piece) : <code key={index}>{piece}</code>));
+export function Prose({ text }: { readonly text: string }) {
+  const pieces = usePlaced(text).split(/`([^`]+)`/);
+  const shortcut = shortcutFor(text);
+  return (
+    <>
+      {pieces.map((piece, index) => (index % 2 === 0 ? withoutIds(piece) : <code key={index}>{piece}</code>))}
+      {shortcut && <PageShortcut {...shortcut} />}
+    </>
+  );
+}
 
 type AdviceProps = Pick<RefusalAnswer, 'code' | 'remedy'> & { readonly target?: string; readonly children?: ReactNode };
 

@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
@@ -90,16 +92,24 @@ async function deployOnPush({ page, fleet, diary, binding, look }: Scene): Promi
   const section = card(page, 'Deploy on push');
   await press(section, 'Turn on');
   await submit(page, 'Apply', 'Saved.');
-  await section.getByText('idunn dashboard domain').waitFor();
+  await section.getByText('Set the dashboard’s domain').waitFor();
   const port = Number(new URL(fleet.url).port) + 17;
   await appendFile(join(fleet.directory, 'fleet.toml'), `\n[page]\nlisten = { port = ${port} }\n`);
+  await page.reload();
+  // No Git host reaches a loopback address, so the page offers none.
+  await section.getByText('Set the dashboard’s domain').waitFor();
+  await appendFile(join(fleet.directory, 'fleet.toml'), 'origin = "https://deploy.localhost"\n');
   await page.reload();
   await press(section, 'Show');
   await look('push');
   const [url, secret] = [await section.getByText('/hooks/').innerText(), await section.getByText('whsec_').innerText()];
   await fleet.commit({ 'diary/server.mjs': diaryServer(2) });
   const headers = { 'x-gitea-signature': createHmac('sha256', secret).update('{}').digest('hex') };
-  const { status } = await fetch(url, { method: 'POST', headers, body: '{}' });
+  // This is the request of a proxy that ends TLS.
+  const { host, pathname: path } = new URL(url);
+  const sent = request({ host: '127.0.0.1', port, path, method: 'POST', headers: { ...headers, host } }).end('{}');
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  const status = response.resume().statusCode;
   await until(
     () => diary.get(),
     (app) => app['version'] === '2',

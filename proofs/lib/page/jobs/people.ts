@@ -22,6 +22,9 @@ const REQUESTS = [
   { path: '/v1/people/link', body: { name: 'late' } },
   { path: '/v1/people/remove', body: { name: 'late' } },
   { path: '/v1/page/domain', body: { name: null }, allowed: 'nobody' },
+  { path: '/v1/page/domain', body: { name: DOMAIN, listen: { host: '127.0.0.1', port: 1 } }, allowed: 'nobody' },
+  { path: '/v1/page/domain', body: { name: DOMAIN } },
+  { path: '/v1/page/domain' },
 ] as const;
 
 const press = ({ page }: Tab, name: string) => page.getByRole('button', { name, exact: true }).last().click();
@@ -58,7 +61,11 @@ export const jobs: PageJobs = async (context) => {
   await admin.page.goto('/people');
   await shows(admin, 'First give the dashboard a domain');
   await look('no-domain');
-  await idunn('dashboard', 'domain', DOMAIN);
+  await press(admin, 'Set the dashboard’s domain');
+  await admin.page.getByLabel('Domain', { exact: true }).fill(DOMAIN);
+  await look('set-domain');
+  await press(admin, 'Set');
+  await shows(admin, 'Nobody is invited yet');
   const late = await idunn('people', 'invite', 'late');
 
   await press(admin, 'Invite a person');

@@ -2,7 +2,7 @@ import type { BackupAnswer, Backups, PossibleLoss } from '@idunn/client';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
 import { Section } from '../../components/form.tsx';
-import { Ago, Refusal } from '../../components/index.ts';
+import { Ago, Prose, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
 import { Facts, serviceLink, type TabProps, Tag } from '../service/bits.tsx';
 import { useBackupOwner } from './owner.ts';
@@ -49,7 +49,7 @@ export function LastBackup({ status, version }: TabProps) {
 export const Loss = ({ kind, since, reason }: PossibleLoss) =>
   since === null ? (
     <>
-      <Tag tone="warn">{kind}</Tag> {reason}
+      <Tag tone="warn">{kind}</Tag> <Prose text={reason ?? ''} />
     </>
   ) : (
     <>
@@ -60,7 +60,9 @@ export const Loss = ({ kind, since, reason }: PossibleLoss) =>
 function BackupFacts(props: TabProps) {
   const { target, lease, backupTrial, possibleLoss, server } = props.status;
   const { listed, own, newest } = useBackups(props);
-  const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} /> };
+  const lacksBucket = listed?.ok && !listed.value.hasOffsite && possibleLoss?.kind === 'everything';
+  const advice = lacksBucket ? { reason: 'An admin sets up off-site backups under Settings.' } : {};
+  const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} {...advice} /> };
   // An app's data may all be in its parts, and a silent machine lists no backups.
   if (listed === null || (lease === null && own.length === 0)) {
     return (

@@ -1,3 +1,5 @@
+import { useAnswer } from '../../api.ts';
+
 /** The checkbox `terms`, which a fleet's first certificate needs. */
 export const Terms = () => (
   <label>
@@ -7,3 +9,9 @@ export const Terms = () => (
     </a>
   </label>
 );
+
+/** Asks only if the server has no certificate authority yet. */
+export function TermsIfNeeded() {
+  const answer = useAnswer<{ readonly hasAuthority: boolean }>('/v1/wildcards');
+  return answer === null || (answer.ok && answer.value.hasAuthority) ? null : <Terms />;
+}

@@ -108,7 +108,7 @@ export function Permission({ first: { target, commit, neededGrants }, onSent }: 
           <li key={grant}>{because}</li>
         ))}
       </ul>
-      <p>If you trust the file, run this where you ran idunn open, with the same --host. It also deploys.</p>
+      <p>If you trust the file, run this on your own computer. It also deploys.</p>
       <Command text={commandLine(['up', target, ...(commit === null ? [] : ['--ref', commit]), ...grants])} />
       <div className="row spread">
         <p className="muted">Or take those lines out of the file.</p>

@@ -33,7 +33,7 @@ export function Note({ tone, title, text, remedy, children }: NoteProps) {
         <strong>{title}</strong> {text && <Prose text={brief(text)} />}
         {remedy && (
           <span className="remedy">
-            {/^idunn [^.,;`]+$/.test(remedy) ? <code>{remedy}</code> : <Prose text={remedy} />}
+            <Prose text={/^idunn [^.,;`]+$/.test(remedy) ? `\`${remedy}\`` : remedy} />
           </span>
         )}
       </p>

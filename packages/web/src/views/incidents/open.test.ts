@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { actionsIn } from '../../actions/action.ts';
-import { inFleet } from '../../components/shell-quote.ts';
 import { commandsIn, openOnes } from './open.ts';
 
 const incident = (subject: string, code: string, since: string) => ({ subject, code, since, detail: '', remedy: '' });
@@ -27,11 +26,6 @@ test('a remedy’s commands are completed by the subject, or left out', () => {
   assert.deepEqual(of('See idunn backup --list.'), ['idunn backup shop --list']);
   assert.deepEqual(of('Run idunn cancel batch:7, or idunn cancel BATCH.'), ['idunn cancel batch:7']);
   assert.deepEqual(of('Run idunn restart, idunn upgrade or idunn expire.', '_fleet'), []);
-});
-
-test('a command names a fleet that is not the machine’s own, as one word', () => {
-  assert.equal(inFleet('idunn doctor', '/etc/idunn'), 'idunn doctor');
-  assert.equal(inFleet('idunn doctor', "/srv/Zoë's $& b"), `idunn --fleet '/srv/Zoë'\\''s $& b' doctor`);
 });
 
 test('a rollback keeps the release that it names, and a chain of commands is never split', () => {

@@ -37,8 +37,8 @@ export default function Machines() {
       <Checks />
       {!fleet.region && (
         <p className="muted">
-          This machine is in no region, so no other takes its services over. <code>idunn region init</code> makes one;
-          see <code>docs/guides/region.md</code>.
+          This machine is in no region, so no other takes its services over. <Prose text="`idunn region init`" /> makes
+          one; see <code>docs/guides/region.md</code>.
         </p>
       )}
     </>

@@ -3,7 +3,7 @@ import { bytes, roomText } from '@idunn/client/words';
 import { useMemo } from 'react';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { now } from '../../clock.ts';
-import { CommandLine } from '../../components/command.tsx';
+import { CommandLine, FleetCommand } from '../../components/command.tsx';
 import { dateTimeText, durationText, Health } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { Table } from '../../components/table.tsx';
@@ -51,7 +51,7 @@ export function Region({ region }: { readonly region: RegionAnswer }) {
       </div>
       {services.length === 0 ? (
         <p className="muted">
-          No service takes part yet. <code>idunn move SERVICE MACHINE</code> puts one into the region.
+          No service takes part yet. <FleetCommand line="idunn move SERVICE MACHINE" /> puts one into the region.
         </p>
       ) : (
         <Table head={['Service', 'State', 'Home', 'Bucket’s copy', 'Other copies', 'Notes', 'Action']}>
@@ -107,7 +107,7 @@ function Member({ member, region }: { readonly member: RegionMachineAnswer; read
       </dl>
       {next && (
         <p>
-          {next[0]} <CommandLine line={next[1]} />
+          {next[0]} <FleetCommand line={next[1]} />
         </p>
       )}
       {kept.map(({ service, path }) => (

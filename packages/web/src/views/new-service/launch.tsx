@@ -6,7 +6,7 @@ import { Field, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
-import { Terms } from '../domains/terms.tsx';
+import { TermsIfNeeded } from '../domains/terms.tsx';
 import { deployIfReady, firstPath } from '../first-deployment/requests.ts';
 
 const AUDIENCES = {
@@ -34,13 +34,14 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
   async function launch(event: FormEvent<HTMLFormElement>): Promise<Answer<unknown>> {
     event.preventDefault();
     const form = event.currentTarget;
-    const domain = textIn(new FormData(form), 'domain');
+    const fields = new FormData(form);
+    const [domain, agreeToTerms] = [textIn(fields, 'domain'), fields.has('terms')];
     setStep('Adding…');
     const added = isAdded.current ? null : await add(setStep);
     if (added?.ok === false) return added;
     isAdded.current = true;
     // The address comes before the first start, at which some apps save it.
-    const address = audience === 'domain' ? { add: [domain], agreeToTerms: true } : { openPort: audience === 'port' };
+    const address = audience === 'domain' ? { add: [domain], agreeToTerms } : { openPort: audience === 'port' };
     const named = isWebsite ? await post(`/v1/targets/${target}/domains`, { ...address, deploys: false }) : null;
     if (named?.ok === false) return named;
     const begun = await deployIfReady(await get<FirstDeploymentAnswer>(firstPath(target)));
@@ -65,7 +66,7 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
       {audience === 'domain' && (
         <>
           <TextField label="Domain" name="domain" hint="Point it at this server first." required />
-          <Terms />
+          <TermsIfNeeded />
         </>
       )}
       {refusal && <Refusal refusal={refusal} />}

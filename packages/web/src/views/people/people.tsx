@@ -3,10 +3,11 @@ import { useState } from 'react';
 import { post, useAnswer } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
-import { Command, FormDialog, Section } from '../../components/form.tsx';
+import { FormDialog, Section } from '../../components/form.tsx';
 import { Ago, counted, Refusal } from '../../components/index.ts';
 import { InvitationLink } from '../../login/account.tsx';
 import { accessText } from '../../session.ts';
+import { DashboardDomainForm } from '../domains/dashboard-domain.tsx';
 import { AccessDialog } from './access-dialog.tsx';
 
 const ACTIONS = ['Change', 'New link', 'Remove'] as const;
@@ -23,7 +24,8 @@ function loginState({ passkeys, invitedUntil, lastLoginAt }: Person) {
 export default function People() {
   const [done, setDone] = useState<PersonLink | Listed | null>(null);
   const [open, setOpen] = useState<{ action: (typeof ACTIONS)[number]; person?: Person } | null>(null);
-  const answer = useAnswer<Listed>('/v1/people', JSON.stringify([useHistoryHead(), done]));
+  const [hasDomain, setHasDomain] = useState(false);
+  const answer = useAnswer<Listed>('/v1/people', JSON.stringify([useHistoryHead(), done, hasDomain]));
   const { origin, people } = answer?.ok ? answer.value : {};
   const name = open?.person?.name ?? '';
   const handlers = { onDone: (value: PersonLink | Listed) => setDone(value), onClose: () => setOpen(null) };
@@ -38,15 +40,8 @@ export default function People() {
       {answer?.ok === false && <Refusal refusal={answer.refusal} />}
       {done && 'url' in done && <InvitationLink link={done} advice={`Send this link to ${done.name} alone.`} />}
       {origin === null && (
-        <Section
-          title="First give the dashboard a domain"
-          hint="People log in with passkeys, which need one. Point a name at this server, and run:"
-        >
-          <Command text="idunn dashboard domain idunn.example.org" />
-          <p className="muted">
-            Run it on the server, or in a repository that deploys to it. It asks before it orders a certificate from
-            Let’s Encrypt.
-          </p>
+        <Section title="First give the dashboard a domain" hint="People log in with passkeys, which need one.">
+          <DashboardDomainForm onReady={() => setHasDomain(true)} />
         </Section>
       )}
       {origin && people?.length === 0 && (

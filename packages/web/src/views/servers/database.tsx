@@ -4,9 +4,11 @@ import { bytes } from '@idunn/client/words';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { post, useAnswer } from '../../api.ts';
-import { CommandLine } from '../../components/command.tsx';
+import { CommandLine, FleetCommand } from '../../components/command.tsx';
+import { sshArgument } from '../../components/command-place.ts';
 import { Section, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
+import { usePlace } from '../../components/use-place.ts';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, serviceLink, type TabProps } from '../service/bits.tsx';
 import { PRODUCTS } from './add-server.ts';
@@ -79,8 +81,8 @@ function DatabaseCard({
     User: user && <code>{user}</code>,
     Password: hasPassword && (password === null ? hidden : <CommandLine line={password} />),
     URL: port !== null && <CommandLine line={urlOf(database, password)} />,
-    'SQL shell': isOperator && shell && opens && <CommandLine line={`idunn ${shell} shell ${opens}`} />,
-    'Tunnel to it': isOperator && server && <CommandLine line={`ssh -N -L ${port}:${host}:${port} USER@SERVER`} />,
+    'SQL shell': isOperator && shell && opens && <FleetCommand line={`idunn ${shell} shell ${opens}`} />,
+    'Tunnel to it': isOperator && server && <Tunnel to={`${port}:${host}:${port}`} />,
   };
   const hint = server
     ? shell && 'This is the administrator’s login. The app gets a login of its own.'
@@ -96,3 +98,5 @@ function DatabaseCard({
     </Section>
   );
 }
+
+const Tunnel = ({ to }: { readonly to: string }) => <CommandLine line={`ssh -N -L ${to} ${sshArgument(usePlace())}`} />;

@@ -2,6 +2,7 @@ import type { AddServerRequest, ServerAdded } from '@idunn/client';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { post } from '../../api.ts';
+import { FleetCommand } from '../../components/command.tsx';
 import { Field, FormDialog } from '../../components/form.tsx';
 import { TextField } from '../../components/text-field.tsx';
 import { listIn, textIn } from '../../components/typed.ts';
@@ -54,7 +55,7 @@ export function StartEmpty({ app, onClose }: ServerDialogProps) {
     >
       <p>
         This deploys the newest code. The database is empty: no data moves into it, and none is deleted. To load a dump
-        afterwards, run <code>idunn restore {app} --from FILE</code>.
+        afterwards, run <FleetCommand line={`idunn restore ${app} --from FILE`} />.
       </p>
       <p className="muted">A recipe.toml in the repository must name the database. Adding it again shows that file.</p>
     </FormDialog>

@@ -74,7 +74,7 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
           </p>
           {actionsIn(clearedBy, target).length === 0 && (
             <p>
-              Only {by} can clear it, <code>{clearedBy}</code>
+              Only {by} can clear it, <Prose text={`\`${clearedBy}\``} />
               <Copy text={clearedBy.replace(/^as \S+: /, '')} label="the command" />
             </p>
           )}

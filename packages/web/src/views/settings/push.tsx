@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react';
 import { post } from '../../api.ts';
 import { Command, FormDialog, Section } from '../../components/form.tsx';
 import { Copy, Digest, Refusal } from '../../components/index.ts';
+import { DashboardDomainForm } from '../domains/dashboard-domain.tsx';
 import { Facts } from '../service/bits.tsx';
 import { Locked, OnOff, type SettingsCardProps, type SettingsDialogProps, SwitchDialog } from './change-dialog.tsx';
 
@@ -37,14 +38,13 @@ function PushDialog(props: SettingsDialogProps) {
   );
 }
 
-const NoDomain = () => (
+const NoDomain = ({ onReady }: { readonly onReady: () => void }) => (
   <div className="notice">
     <p>
       Without a webhook, Idunn still finds each push at its next check. A webhook ends that wait, but your Git host can
-      send one only if this dashboard has a domain. Point a name to the server, run this on your own computer, and
-      reload the page:
+      send one only if this dashboard has a domain.
     </p>
-    <Command text="idunn dashboard domain deploy.example.org" />
+    <DashboardDomainForm onReady={onReady} />
   </div>
 );
 
@@ -53,11 +53,12 @@ function WebhookFacts({ target }: { readonly target: string }) {
   const [isShown, setShown] = useState(false);
   const [isReplacing, setReplacing] = useState(false);
   const path = `/v1/targets/${target}/webhook`;
-  useEffect(() => void post<Webhook>(path, {}).then(setAnswer), [path]);
+  const read = (): void => void post<Webhook>(path, {}).then(setAnswer);
+  useEffect(read, [path]);
   if (answer === null) return null;
   if (!answer.ok) return <Refusal refusal={answer.refusal} />;
   const { url, secret, forge } = answer.value;
-  if (url === null) return <NoDomain />;
+  if (url === null || !isPublicHook(url)) return <NoDomain onReady={read} />;
   const secretLine = (
     <div className="row">
       <code>{isShown ? secret : '••••••••••••'}</code>
@@ -81,7 +82,6 @@ function WebhookFacts({ target }: { readonly target: string }) {
           Where: webhookPlaces(forge).map((place) => <p key={place}>{place}</p>),
         }}
       />
-      {!isPublicHook(url) && <NoDomain />}
       {isReplacing && (
         <FormDialog
           title="Replace the webhook’s secret"

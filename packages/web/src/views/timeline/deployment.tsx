@@ -68,7 +68,7 @@ export function Deployment({ id, isAlone, isExplained, isOfSettings, children, d
       )}
       {warningsOf(tx).map((warning) => (
         <p key={warning} className="notice warn verbatim">
-          {warning}
+          <Prose text={warning} />
         </p>
       ))}
       {steps.length > 0 && (

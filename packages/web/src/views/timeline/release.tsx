@@ -1,6 +1,7 @@
 import type { DossierAnswer, Inspect, SealedReleaseAnswer } from '@idunn/client';
 import { projectOf } from '@idunn/schemas/traits';
 import { useAnswer } from '../../api.ts';
+import { FleetCommand } from '../../components/command.tsx';
 import { Ago, Digest, Refusal } from '../../components/index.ts';
 import { Facts, Table, words } from '../service/bits.tsx';
 
@@ -52,7 +53,8 @@ export function Release({ id }: { readonly id: string }) {
             }}
           />
           <p className="muted">
-            These are the records. <code>idunn verify {sealed.target}</code> checks the live release against them.
+            These are the records. <FleetCommand line={`idunn verify ${sealed.target}`} /> checks the live release
+            against them.
           </p>
         </section>
       </div>

@@ -1,0 +1,33 @@
+// Makes the commands that the page shows work on the reader's computer, in any directory.
+import { quoted } from './shell-quote.ts';
+
+const ROOT_FLEET = '/etc/idunn';
+const LOOPBACK = /^(?:127\.[\d.]+|\[::1\]|(?:.+\.)?localhost)$/;
+/** A command that the reader is told to run. A daemon or an agent starts only on its own machine. */
+const COMMAND = /(?<=^|`|&& |[:.;,] |\b(?:[Rr]un|[Uu]se|with|then|or) )idunn (?!daemon|agent)(?=[a-z])/g;
+
+export interface CommandPlace {
+  /** The value of `--host`; `null` if the daemon runs where `idunn open` does. */
+  readonly host: string | null;
+  /** The value of `--fleet`; `null` for the machine's own. */
+  readonly fleet: string | null;
+}
+
+/** Without a relay, the dashboard's own name leads to the server. Only a root fleet tells who logs in there. */
+export function placeOf(relayed: string | null, hostname: string, directory: string = ROOT_FLEET): CommandPlace {
+  const fleet = directory === ROOT_FLEET ? null : directory;
+  const byName = LOOPBACK.test(hostname) ? null : `ssh://${fleet === null ? 'root' : 'USER'}@${hostname}`;
+  return { host: relayed ?? byName, fleet };
+}
+
+/** Adds `--host` and `--fleet` to each command in a text. A command's own `--fleet` means all services, and stays. */
+export const withPlace = (text: string, { host, fleet }: CommandPlace): string =>
+  text.replaceAll(COMMAND, (start: string, at: number) => {
+    const [own = ''] = text.slice(at + start.length).split(/`|\bidunn /);
+    if (own.includes(' --host')) return start;
+    const server = host === null ? '' : `--host ${quoted(host.replace(/^ssh:\/\/(?=root@)/, ''))} `;
+    return start + server + (fleet === null || own.includes(' --fleet') ? '' : `--fleet ${quoted(fleet)} `);
+  });
+
+/** The server as an argument of `ssh`. */
+export const sshArgument = ({ host }: CommandPlace): string => quoted(host?.replace('+sudo', '') ?? 'USER@SERVER');
