@@ -52,9 +52,10 @@ function consequences(deps: DomainDeps, before: BindingDocument, after: BindingD
   const [from, to] = [addressOf(before), addressOf(after)];
   const { target, route } = after.binding;
   if (from === to || from === '') return [];
+  const old = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
   const kept = route?.internal ?? before.binding.route?.internal;
   return [
-    `The address of ${target} changes from ${from} to ${to}${to.includes('//127.') ? ', which is not public' : ''}.`,
+    `The address of ${target} changes from ${old} to ${to}${to.includes('//127.') ? ', which is not public' : ''}.`,
     ...callersIn(deps, after).map((one) =>
       kept
         ? `${one} still reaches it at ${kept.host}:${kept.port}.`

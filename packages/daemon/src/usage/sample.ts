@@ -86,8 +86,10 @@ export interface ProcessReading {
 export function usedBetween(before: ProcessReading | undefined, { atMs, trees }: ProcessReading): Sample {
   if (trees.length === 0) return {};
   const memoryBytes = trees.reduce((sum, tree) => sum + tree.memoryBytes, 0);
-  if (before === undefined || before.trees.length === 0) return { memoryBytes };
+  // No process runs in 0 bytes. Docker reports that where the kernel counts no memory for containers.
+  const memory = memoryBytes > 0 ? { memoryBytes } : {};
+  if (before === undefined || before.trees.length === 0) return memory;
   const earlierMs = (pid: number): number => before.trees.find((tree) => tree.pid === pid)?.cpuMs ?? 0;
   const cpuMs = trees.reduce((sum, tree) => sum + Math.max(0, tree.cpuMs - earlierMs(tree.pid)), 0);
-  return { memoryBytes, cpuMs, cpuSpanMs: atMs - before.atMs };
+  return { ...memory, cpuMs, cpuSpanMs: atMs - before.atMs };
 }

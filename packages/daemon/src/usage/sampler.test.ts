@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { MachineSilent, type ServingTarget } from '@idunn/authority';
 import type { MachineUsage } from '@idunn/host';
 import type { StateContract } from '@idunn/release';
+import { usedBetween } from './sample.ts';
 import { Sampler } from './sampler.ts';
 import { UsageStore } from './store.ts';
 
@@ -113,4 +114,9 @@ test('the errors during a restore open no incident, and those after it do', asyn
   assert.deepEqual([seen.causes, sampler.symptomOf('web')], [[], undefined]);
   await look({ router: router(1, 580, 80) }, 4);
   assert.deepEqual(seen.causes, ['many-errors']);
+});
+
+test('memory that the engine does not count is unknown, and not 0 bytes', () => {
+  const trees = [{ activation: 'act-1', pid: 7, cpuMs: 0, memoryBytes: 0 }] as const;
+  assert.deepEqual(usedBetween(undefined, { atMs: 0, trees }), {});
 });

@@ -8,7 +8,7 @@ import { post } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
 import { Section } from '../../components/form.tsx';
-import { Ago, dateTimeText, Refusal } from '../../components/index.ts';
+import { Ago, dateTimeText, Prose, Refusal } from '../../components/index.ts';
 import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { scheduleText } from '../jobs/schedule.ts';
@@ -16,20 +16,13 @@ import { PRODUCTS } from '../servers/add-server.ts';
 import { serviceLink, type TabProps } from '../service/bits.tsx';
 import { Unprotected } from '../service/containers.tsx';
 import { useRecentCode } from '../timeline/deployments.ts';
+import { ofFirstAttempts, whyTaken } from './kinds.ts';
 import { offsiteText, TRIALS, Trial, useBackups } from './last-backup.tsx';
 import { useBackupOwner } from './owner.ts';
 import { idOf } from './restore.ts';
 import { backupTask, RestoreDialog } from './restore-dialog.tsx';
 import { download } from './transfer.ts';
 import { UploadButton } from './upload-button.tsx';
-
-const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
-  manual: 'On request',
-  scheduled: 'Scheduled',
-  replaced: 'Before a restore',
-  migration: 'Before a migration',
-  deployment: 'Before a deployment',
-};
 
 async function backUp(target: string, report: ReportProgress): Promise<TaskState> {
   report(`Backing up ${target}…`);
@@ -83,6 +76,7 @@ function BackupList(props: TabProps) {
   const task = useTask(key);
   const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
+  const [showsAll, setShowsAll] = useState(false);
   const mayChange = mayOperate(session, target);
   const { codeOf } = useRecentCode(target, props.version);
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
@@ -101,6 +95,8 @@ function BackupList(props: TabProps) {
       </Empty>
     );
   }
+  const folded = showsAll ? [] : ofFirstAttempts(own);
+  const shown = own.filter((one) => !folded.includes(one));
   const button = (label: string, className: string, act: () => void) =>
     mayChange && (
       <button type="button" className={className} disabled={task?.tone === 'info'} onClick={act}>
@@ -115,7 +111,10 @@ function BackupList(props: TabProps) {
       {schedule.keep} of these are kept.
     </>
   ) : (
-    `No backups are scheduled. An admin can schedule them in the settings of ${target}.`
+    <>
+      No backups are scheduled. An admin can schedule them in{' '}
+      <Link href={serviceLink(target, { tab: 'settings' })}>the settings of {target}</Link>.
+    </>
   );
   return (
     <>
@@ -144,10 +143,12 @@ function BackupList(props: TabProps) {
           </Empty>
         )}
         {newest && !listed.value.hasOffsite && (
-          <p className="muted">To keep encrypted copies off this server, an admin sets up a bucket under Settings.</p>
+          <p className="muted">
+            <Prose text="To keep encrypted copies off this server, an admin sets up a bucket under Settings." />
+          </p>
         )}
       </Section>
-      {own.length > 0 && (
+      {shown.length > 0 && (
         <Table
           head={[
             'When',
@@ -158,11 +159,11 @@ function BackupList(props: TabProps) {
             ...(mayChange ? ['Actions'] : []),
           ]}
         >
-          {own.map((one) => (
+          {shown.map((one) => (
             <tr key={one.file}>
               <th scope="row">{dateTimeText(one.takenAt)}</th>
               <td className="clipped">
-                {one.isUploaded ? 'Uploaded' : KINDS[one.kind]}{' '}
+                {whyTaken(one)}{' '}
                 {one.kind === 'manual' && !one.isUploaded && <span className="muted">{one.reason}</span>}
                 <small className="second-line muted">{codeOf(commitOfVersion(one.revision)) + versionNote(one)}</small>
               </td>
@@ -181,6 +182,13 @@ function BackupList(props: TabProps) {
             </tr>
           ))}
         </Table>
+      )}
+      {folded.length > 0 && (
+        <p>
+          <button type="button" className="quiet small" onClick={() => setShowsAll(true)}>
+            Show {folded.length} from before {target} first went live
+          </button>
+        </p>
       )}
       {chosen && (
         <RestoreDialog

@@ -13,5 +13,6 @@ test('a size shows its newest reading, a count its total, and what was not measu
 test('an axis holds the highest value, and has no half requests', () => {
   const tops = [0, 3, 10, 99, 201].map((highest) => axisTop({ kind: 'count' }, highest));
   assert.deepEqual(tops, [2, 4, 20, 100, 400]);
+  assert.equal(axisTop({ kind: 'size' }, 0), 2_048);
   assert.equal(axisTop({ kind: 'size' }, 3 * 2 ** 20), 4 * 2 ** 20);
 });

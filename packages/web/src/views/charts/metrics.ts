@@ -47,7 +47,7 @@ export function headlineOf({ field, kind }: Metric, { points, total }: ChartData
 /** The top of an axis whose half is a round figure too. */
 export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: number): number {
   if (top !== undefined) return Math.max(top, highest);
-  const least = Math.max(highest, 2);
+  const least = Math.max(highest, kind === 'size' ? 2_048 : 2);
   if (kind === 'size') return 2 ** Math.ceil(Math.log2(least));
   const power = 10 ** Math.floor(Math.log10(least));
   return Math.ceil(least / power / 2) * 2 * power;

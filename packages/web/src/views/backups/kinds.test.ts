@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ofFirstAttempts, whyTaken } from './kinds.ts';
+
+const EMPTY = { kind: 'deployment', contentBytes: 0, migratedBy: [] } as const;
+const FAILED = { kind: 'replaced', contentBytes: 900, afterFailure: true } as const;
+const DAILY = { kind: 'scheduled', contentBytes: 0 } as const;
+
+test('only the backups from before the first live version are folded away', () => {
+  assert.deepEqual(ofFirstAttempts([FAILED, DAILY, EMPTY, FAILED, EMPTY]), [EMPTY, FAILED, EMPTY]);
+  assert.deepEqual(ofFirstAttempts([FAILED, EMPTY]), [EMPTY]);
+  assert.deepEqual(ofFirstAttempts([DAILY, FAILED]), []);
+  assert.equal(whyTaken(FAILED), 'After a failed deployment');
+});

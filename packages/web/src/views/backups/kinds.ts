@@ -1,0 +1,28 @@
+import type { BackupAnswer } from '@idunn/client';
+
+type Origin = Pick<BackupAnswer, 'kind' | 'afterFailure' | 'isUploaded' | 'contentBytes' | 'migratedBy'>;
+
+const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
+  manual: 'On request',
+  scheduled: 'Scheduled',
+  replaced: 'Before a restore',
+  migration: 'Before a migration',
+  deployment: 'Before a deployment',
+};
+
+export function whyTaken({ kind, afterFailure, isUploaded }: Origin): string {
+  if (isUploaded) return 'Uploaded';
+  return kind === 'replaced' && afterFailure ? 'After a failed deployment' : KINDS[kind];
+}
+
+const isFromEmptyStart = ({ kind, contentBytes, migratedBy }: Origin): boolean =>
+  kind === 'deployment' && contentBytes === 0 && migratedBy?.length === 0;
+
+/** The backups of the attempts before a first version went live. `all` are newest first. */
+export function ofFirstAttempts<T extends Origin>(all: readonly T[]): readonly T[] {
+  const isAttempt = (one: T): boolean =>
+    !one.isUploaded && (isFromEmptyStart(one) || (one.kind === 'replaced' && one.afterFailure === true));
+  const oldest = all.slice(all.findLastIndex((one) => !isAttempt(one)) + 1);
+  const lastStart = oldest.findIndex(isFromEmptyStart);
+  return lastStart === -1 ? [] : oldest.slice(lastStart);
+}
