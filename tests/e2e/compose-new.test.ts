@@ -20,7 +20,7 @@ const FILES = {
     ports: ["3000:3000"]
     environment:
       TITLE: \${SHOP_TITLE:?}
-      MAIL_HOST: \${MAIL_HOST:-}
+      MAIL_HOST: \${SMTP_SERVER}
   cache:
     image: busybox
     init: true
@@ -63,6 +63,9 @@ test('a private compose repository gets its variables, its port and an address',
     await fill('SHOP_TITLE', 'Lamps');
     await press('Continue');
     await page.getByText('How shop will run').waitFor();
+    await page.getByText('No value for SMTP_SERVER').waitFor();
+    await page.getByLabel('SMTP_SERVER').waitFor();
+    await look('review');
     await press('Deploy shop');
 
     await page.getByText(/^idunn --fleet \S+ up shop --ref \w+ --grant privileged/).waitFor();
@@ -70,7 +73,8 @@ test('a private compose repository gets its variables, its port and an address',
     await press('Check again');
     await press(/^Deploy$/);
     await page.locator('.app-error').getByText('MAIL_HOST is not set').waitFor();
-    await fill('MAIL_HOST', 'mail.example');
+    await fill('SMTP_SERVER', 'mail.example');
+    assert.equal(await page.getByLabel('MAIL_HOST', { exact: true }).count(), 0);
     await press('Deploy again');
 
     await page
@@ -81,7 +85,8 @@ test('a private compose repository gets its variables, its port and an address',
     await fill('Website', 'web:8000');
     await page.getByText(/last health check.*only on 8000/).waitFor();
     await press('Deploy again');
-    const url = await page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ }).innerText();
+    const address = page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ });
+    const url = await address.innerText();
     await page.getByText('Further ports').click();
     await page.getByText(' up shop --grant port:0.0.0.0:6379').waitFor();
     await look('deployed');
@@ -92,6 +97,27 @@ test('a private compose repository gets its variables, its port and an address',
     await page.getByText('Only programs on the server itself').waitFor();
     await assert.rejects(fetch(url, { headers: { connection: 'close' } }).then(() => fetch(url)));
     assert.equal((await fetch(await project.url())).status, 200);
+    await page.goto('/services/shop?tab=backups');
+    await page.getByText('from before shop first went live').waitFor();
+    await look('backups');
+    await page.goto('/services/shop');
+    await page.getByRole('link', { name: 'Open Settings' }).waitFor();
+
+    // This image starts as root, which a plain Docker cannot map.
+    await page.goto('/new');
+    await page.getByLabel('Docker image').check();
+    await fill('Image name', 'busybox');
+    await page.getByText('Environment variables').click();
+    await fill('Variables', 'WORD=hello');
+    await page.getByText('More options').click();
+    await fill('Container port', '8000');
+    await fill('Volumes', '/www');
+    await fill('Start command', `sh -c 'echo $WORD $(id -u) > /www/index.html; exec httpd -f -p 8000 -h /www'`);
+    await press('Continue');
+    await page.getByText('writes a compose file for it').waitFor();
+    await look('image');
+    await press('Deploy busybox');
+    assert.equal(await (await fetch(await address.innerText())).text(), 'hello 0\n');
   } catch (error) {
     t.diagnostic(await page.locator('main').innerText());
     throw error;

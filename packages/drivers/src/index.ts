@@ -43,6 +43,7 @@ export * from './traffic/sites/index.ts';
 export type { CopyContext as CopySite } from '@idunn/kernel/helper';
 export { acmeDirectory } from '@idunn/router';
 export type { ReaderAccount as Account } from './build/git/reader.ts';
+export { isRootUser } from './runtime/containers/image-user.ts';
 export type { ObserverDriver as ObserverLink } from './runtime/observer-link/observer-link.ts';
 export type * from './runtime/supervisor/manager.ts';
 export { findServersIn } from './system/installed-servers.ts';

@@ -91,6 +91,8 @@ export const serviceDraft = z.object({
   binding: file,
   /** Whether Idunn routes HTTP requests to it. */
   isWebsite: z.exactOptional(z.boolean()),
+  /** For an image that would need `--allow-root`: the fields of `POST /v1/projects` that run it with Compose. */
+  asProject: z.exactOptional(z.object({ text: z.string(), website: z.string() })),
   /** Identifies the binding's text, apart from a port that Idunn chose. */
   digest: z.string(),
   guesses: z.array(z.object({ what: z.string(), because: z.string() })),

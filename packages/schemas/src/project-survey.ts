@@ -33,6 +33,8 @@ export const projectSurvey = z.object({
   unsetVariables: z.array(z.object({ name: z.string(), required: z.boolean() })),
   /** The variables of the binding that certainly reach no container and no build. */
   unusedVariables: z.exactOptional(z.array(z.string())),
+  /** The containers' variables that the files fill from variables of other names, each with those names. */
+  renamedVariables: z.exactOptional(z.record(z.string(), z.array(z.string()))),
   /** The files that the project needs, that Git does not track, and that the binding does not provide. */
   missingFiles: z.array(z.object({ path: z.string(), use: z.enum(['env_file', 'secret', 'config']) })),
   /** Empty while a required variable is unset. */

@@ -78,12 +78,23 @@ export async function readProgress(deps: FirstDeps, target: string): Promise<Out
   const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
   // A deployment reports a file that Compose cannot read.
   if (!survey.ok) return ok({ ...standing, asked });
-  const { commit, closedPorts = [], unsetVariables, unusedVariables = [], neededGrants } = survey.value;
+  const {
+    commit,
+    closedPorts = [],
+    unsetVariables,
+    unusedVariables = [],
+    neededGrants,
+    renamedVariables = {},
+  } = survey.value;
+  // The app's error has the container's name for a variable, which the compose file may fill from another.
+  const settable = named
+    .flatMap((name) => renamedVariables[name] ?? name)
+    .filter((name) => !Object.hasOwn(binding.environment, name));
   return ok({
     ...standing,
     commit,
     unusedVariables,
-    asked: [...new Set([...asked, ...unsetVariables.flatMap(({ name, required }) => (required ? name : []))])],
+    asked: [...new Set([...settable, ...unsetVariables.map(({ name }) => name)])],
     neededGrants,
     closedPorts,
   });

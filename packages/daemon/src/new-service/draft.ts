@@ -58,9 +58,7 @@ export async function draftService(
   await context.fleet.read();
   const bindings = join(context.fleet.directory, 'bindings');
   const port = wishes.port ?? (await freePort(bindings));
-  const read = await (wishes.image
-    ? draftImage(context, wishes, port, signal)
-    : draftCommit(deps, wishes, port, signal));
+  const read = await (wishes.image ? draftImage(deps, wishes, port, signal) : draftCommit(deps, wishes, port, signal));
   if (!read.ok) return read;
   const { binding: text, missing: _missing, users, directories, secrets, sourceLine, ...shown } = read.value;
   const path = join(bindings, `${shown.target}.toml`);

@@ -53,7 +53,7 @@ export interface Examined
 
 export interface ReadSource
   extends Omit<Examined, 'checked'>,
-    DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults'>> {
+    DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults' | 'asProject'>> {
   /** The values to store, by name. They are no part of the draft (F30). */
   readonly secrets: Readonly<Record<string, string>>;
   /** An earlier binding with this text was for the same source. */

@@ -1,4 +1,5 @@
 import type { ServiceWishes } from '@idunn/client';
+import { isRootUser } from '@idunn/drivers';
 import {
   DAILY_BACKUPS,
   dataDirectoryOf,
@@ -14,9 +15,11 @@ import {
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { faultsOf, parseBinding } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
+import type { Drivers } from '../drivers.ts';
 import { machineAccess, readImage } from '../registry/images.ts';
 import { inForm } from './access.ts';
 import type { ReadSource } from './examine.ts';
+import { projectOfImage } from './image-project.ts';
 import { withVariables } from './variables.ts';
 
 const invalid = (reason: string, remedy: string): Outcome<never> =>
@@ -24,7 +27,7 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
 
 /** Reads an image in its registry, and drafts the binding of `idunn up --image`. That maps root, and mounts nothing. */
 export async function draftImage(
-  { fleet, machine }: DaemonContext,
+  { context: { fleet, machine }, drivers }: Readonly<{ context: DaemonContext; drivers: Pick<Drivers, 'hosts'> }>,
   wishes: ServiceWishes,
   port: number,
   signal: AbortSignal,
@@ -70,7 +73,16 @@ export async function draftImage(
     wishes.variables,
   );
   const parsed = parseBinding(binding, `${target}.toml`);
-  const kept = [...new Set([...facts.volumes, ...service.volumes])].join(', ');
+  const volumes = [...new Set([...facts.volumes, ...service.volumes])];
+  const kept = volumes.join(', ');
+  const needsRoot = engine.mapsIds === false && isRootUser(facts.user);
+  // A pasted project has no registry login, no TCP route and no chosen port.
+  const fitsProject = parsed.ok && login === undefined && service.protocol !== 'tcp' && wishes.port === undefined;
+  const isProject = needsRoot && fitsProject && (await drivers.hosts.local.tryProjects()).kind === 'usable';
+  const rootDoubt = {
+    what: 'The image starts as root, which needs your permission on this server',
+    remedy: `Its first deployment will stop for that. Then run idunn up ${target} --allow-root.`,
+  };
   const grants = {
     Image: image,
     Data: kept ? `keeps ${kept}, and backs it up ${DAILY_BACKUPS}` : 'none: name a directory to keep in “Volumes”',
@@ -84,7 +96,8 @@ export async function draftImage(
     commit: '',
     recipe: { path: '', text: '', committed: false },
     guesses: [],
-    doubts: [],
+    doubts: needsRoot ? [rootDoubt] : [],
+    ...(isProject && { asProject: projectOfImage({ image, args, volumes, port: inside }) }),
     missing: [],
     grants: Object.entries(grants).map(([what, value]) => ({ what, value })),
     directories: service.isStateless ? [] : [stateRoot],

@@ -67,7 +67,7 @@ export async function readImage(
   image: string,
   access: Omit<ImageAccess, 'repository'>,
   timers: Timers,
-): Promise<Outcome<ImageFacts>> {
+): Promise<Outcome<ImageFacts & { readonly user: string }>> {
   const name = parseImageName(image);
   if (name === null)
     return refused(refusal('image-unusable', `${image} is no name of an image.`, { remedy: `Name ${IMAGE_FORM}.` }));
@@ -75,5 +75,7 @@ export async function readImage(
   const images = await openImages({ ...access, repository }, timers);
   const found = digest === null ? await images.digestOf(tag ?? '') : ok(digest);
   const config = found.ok ? await images.configOf(found.value) : found;
-  return config.ok ? ok(imageFactsOf(config.value)) : config;
+  if (!config.ok) return config;
+  const { User: user } = Object(config.value) as { User?: unknown };
+  return ok({ ...imageFactsOf(config.value), user: typeof user === 'string' ? user : '' });
 }

@@ -84,3 +84,10 @@ export function placeOfPath(path: string): PathPlace {
   if (isInside(inTree)) return { kind: 'tree', inTree, inData: join('files', inTree) };
   return isInside(beside) ? { kind: 'beside', inData: join('beside', beside) } : { kind: 'host' };
 }
+
+/** A path beside the repository as a compose file in the repository's root writes it. */
+export function writtenPathOf(inData: string): string {
+  const path = join(BESIDE_PATH, '..', inData);
+  const inHome = relative(HOME_PATH, path);
+  return isInside(inHome) ? join('~', inHome) : relative(TREE_PATH, path);
+}

@@ -1,5 +1,6 @@
 // The ways in which Idunn runs a project otherwise than it is written, as `idunn plan` shows them. Pure.
 import type { ComposeModel, ModelService } from '../model.ts';
+import { writtenPathOf } from '../names.ts';
 import { countOf } from '../run/services.ts';
 import type { GrantJudgement } from './grants/judge.ts';
 import { type Publication, publicationsOf } from './grants/ports.ts';
@@ -30,7 +31,8 @@ export function listed(names: readonly string[]): string {
 export const about = (names: readonly string[], sentence: (names: string) => string): readonly string[] =>
   names.length === 0 ? [] : [sentence(listed(names))];
 
-export const pathName = ({ inTree, inData }: MountedDataPath): string => (inTree === null ? inData : `./${inTree}`);
+export const pathName = ({ inTree, inData }: MountedDataPath): string =>
+  inTree === null ? writtenPathOf(inData) : `./${inTree}`;
 
 const portName = ({ service, published, port }: Publication): string => `${published ?? port} of ${service}`;
 

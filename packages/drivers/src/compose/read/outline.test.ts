@@ -82,6 +82,7 @@ test('the outline has the containers, the directories that hold data, and time f
     { name: 'migrate', image: 'a', isOneOff: true },
   ]);
   assert.deepEqual(state.volumes, ['beside/1/2/files', 'files/db', 'files/uploads']);
+  assert.match(contract.changes.join(), /holds .* \.\.\/files/);
   assert.equal(graceMs, 110_000);
 });
 

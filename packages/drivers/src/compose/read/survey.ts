@@ -14,6 +14,7 @@ import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
+import { renamedVariables } from './variable-names.ts';
 import { developmentWarnings } from './warnings.ts';
 
 type Survey = Omit<ProjectSurvey, 'schema' | 'commit'>;
@@ -35,7 +36,12 @@ export async function surveyProject(
   const survey = surveyOf(order, inspected.value, profiles, (path) => trackedAt(tree, path));
   if (!survey.ok) return survey;
   const ofEngine = await more?.(survey.value, inspected.value);
-  return ok({ ...survey.value, ...ofEngine, unusedVariables: unusedVariables(inspected.value) });
+  return ok({
+    ...survey.value,
+    ...ofEngine,
+    unusedVariables: unusedVariables(inspected.value),
+    renamedVariables: renamedVariables(text),
+  });
 }
 
 /** Files that the compose files include, and a committed `.env`, are not searched, and may use any variable. */

@@ -15,7 +15,6 @@ export function Review({
     Website: [project.website ?? 'none'],
     'Backed up daily': volumes,
     'Generated secrets': generated,
-    'Not set': unsetVariables.map(({ name }) => name),
   }).filter(([, values]) => values.length > 0);
   return (
     <section className="card stack">
@@ -28,6 +27,12 @@ export function Review({
           </Fragment>
         ))}
       </dl>
+      {unsetVariables.length > 0 && (
+        <p className="notice warn">
+          No value for {unsetVariables.map(({ name }) => name).join(', ')}. Fill in the form above, unless the app works
+          without.
+        </p>
+      )}
       {generated.length > 0 && <p>The page never shows a secret. If you log in with one, set it in “Variables” now.</p>}
       {isPasted && services.some(({ image }) => image === null) && (
         <p className="notice warn">A pasted file brings no sources to build. For those, choose “Git repository”.</p>

@@ -22,7 +22,9 @@ export function Draft({ draft, children }: { readonly draft: ServiceDraft; reado
       {doubts.map(({ what, remedy }) => (
         <div key={what} className="notice warn">
           <p className="sentence">{what}.</p>
-          <p>{remedy}</p>
+          <p>
+            <Prose text={remedy} />
+          </p>
         </div>
       ))}
       <section className="card stack">

@@ -47,8 +47,8 @@ export const VariableFields = () => (
 
 export type AskedValues = NonNullable<ServiceDraft['asked']>;
 
-export const askedFor = (names: readonly string[]): AskedValues =>
-  names.map((name) => ({ name, why: 'The app asks for this variable.', isSecret: seemsSecret(name, '') }));
+export const askedFor = (names: readonly string[], why = 'The app asks for this variable.'): AskedValues =>
+  names.map((name) => ({ name, why, isSecret: seemsSecret(name, '') }));
 
 export const AskedFields = ({ asked, required = false }: Readonly<{ asked: AskedValues; required?: boolean }>) =>
   asked.map(({ name, why, isSecret }) => (

@@ -70,9 +70,14 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
     const detail = Object(answer.ok ? {} : answer.refusal.detail) as SshKeys & { asked?: string[] };
     const needed =
       answer.ok && answer.value.kind === 'service' ? (answer.value.draft.asked ?? []) : askedFor(detail.asked ?? []);
+    const unset = answer.ok && answer.value.kind === 'project' ? answer.value.project.survey.unsetVariables : [];
+    const optional = askedFor(
+      unset.map(({ name }) => name),
+      'The compose file uses this variable.',
+    );
     setSsh({ ...ssh, ...detail });
     // A field stays once it is filled in, although the daemon then asks no more.
-    setAsked([...asked, ...needed.filter(({ name }) => !asked.some((one) => one.name === name))]);
+    setAsked([...asked, ...[...needed, ...optional].filter(({ name }) => !asked.some((one) => one.name === name))]);
     if (answer.ok && needed.length === 0) setSeen({ ...answer.value, fields });
   }
 
@@ -117,7 +122,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
         )}
         {look && look.choices.length > 0 && <RunWith look={look} onChange={setLook} />}
         {isProject && <WebsiteField />}
-        {asked.length > 0 && !seen && (
+        {asked.length > 0 && !seen && !checking.isPending && (
           <p className="notice warn" role="status">
             The app needs these values to start.
           </p>
@@ -162,6 +167,9 @@ function Checked({ seen, isEdited }: Readonly<{ seen: CheckedForm; isEdited: boo
     const { project, request } = seen;
     return (
       <Review project={project} isPasted={request.repository === undefined}>
+        {seen.fields.get('from') === 'image' && (
+          <p>The image starts as root, so Idunn writes a compose file for it. You can edit that later.</p>
+        )}
         {launch(project.target, project.website !== null)}
       </Review>
     );

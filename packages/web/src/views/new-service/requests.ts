@@ -57,6 +57,8 @@ export async function checkForm(
       return checkProject({ ...project, target: target ?? look.value.target, repository: { ...repository, files } });
   }
   const draft = await post<ServiceDraft>('/v1/services/draft', wishes);
+  if (draft.ok && draft.value.asProject)
+    return checkProject({ ...project, ...draft.value.asProject, target: draft.value.target });
   return draft.ok ? { ok: true, value: { kind: 'service', wishes, draft: draft.value } } : draft;
 }
 
