@@ -106,6 +106,21 @@ test('a wildcard certificate by DNS serves the previews', { skip }, async (t) =>
     assert.equal(pebble.issued(), 3);
   });
 
+  await t.test('a wrong token does not replace the working one', async () => {
+    assert.match(await setUp('another-mistyped-token\n'), /403.*discarded/s);
+    await succeeds('certificate', 'renew', WILDCARD);
+  });
+
+  await t.test('new credentials that work replace the old ones', async () => {
+    const credentials = { CF_DNS_API_TOKEN: DNS_TOKEN };
+    assert.ok((await fleet.client.setWildcard({ name: WILDCARD, provider: 'desec', credentials })).ok);
+    await until(
+      () => certificateOf(fleet, WILDCARD),
+      (certificate) => certificate?.ordering === false,
+    );
+    assert.partialDeepStrictEqual(await fleet.client.wildcards(), { value: { wildcards: [{ provider: 'desec' }] } });
+  });
+
   await t.test('after its removal the preview stays online, and can order its own', async () => {
     const before = await served(preview);
     await succeeds('certificate', 'renew', WILDCARD, '--dns', 'off');

@@ -1,7 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { SetWildcardRequest } from '@idunn/client';
 import { createLegoDriver, isWildcardName, type LegoDriver } from '@idunn/drivers';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import type { AcmeAuthority } from '@idunn/release';
+import { IDUNN } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { ensureAuthority } from '../domains/authority.ts';
 import { domainOf } from '../domains/name.ts';
@@ -10,6 +13,8 @@ import { PROVIDER_SETTINGS, whyNotForLego } from './dns-providers.ts';
 import { CertificateKeeper, type KeeperDeps, type KeptName } from './renewer.ts';
 
 type DnsLogin = Pick<SetWildcardRequest, 'provider' | 'credentials'>;
+/** `untried` replaces the login beside it once an order with it has succeeded. */
+type StoredLogin = DnsLogin & { readonly untried?: DnsLogin };
 
 /**
  * The wildcard certificates, which the daemon orders on its own machine. Each is set up by one secret of the fleet,
@@ -22,6 +27,7 @@ export class Wildcards {
   /** A keeper of their own, because an order by DNS may take many minutes and must not delay the others. */
   readonly #keeper: CertificateKeeper;
   readonly #changed: () => void;
+  readonly #turns = new Turns();
 
   constructor(context: DaemonContext, hosts: Hosts, events: Required<Pick<KeeperDeps, 'report' | 'orderEnded'>>) {
     const { clock, timers } = context.machine;
@@ -34,13 +40,7 @@ export class Wildcards {
       acme: {
         read: (name) => hosts.local.certificates.read(name),
         noteFailure: (name, failure) => hosts.local.certificates.noteFailure(name, failure),
-        order: async ({ authority, name }) => {
-          const login = await this.#loginOf(name);
-          if (!login.ok) throw new Error(login.refusal.reason);
-          const settings = PROVIDER_SETTINGS.get(login.value.provider) ?? {};
-          const { lego = [] } = context.fleet.last.fleet;
-          return this.#lego.order({ ...login.value, authority, name, settings, lego });
-        },
+        order: ({ authority, name }) => this.#order(authority, name),
         close: () => this.#lego.close(),
       },
       authority: () => context.fleet.last.fleet.acme ?? null,
@@ -80,8 +80,12 @@ export class Wildcards {
     const authority = await ensureAuthority(this.#context.fleet, agreeToTerms === true);
     if (!authority.ok) return authority;
     const name = `*.${domain.value}`;
-    const bytes = Buffer.from(JSON.stringify(login));
-    const saved = await this.#context.secrets.set(WHOLE_FLEET, [{ name, bytes }], by);
+    const saved = await this.#turns.take(name, async () => {
+      const [before, { certificate }] = [await this.#loginOf(name), await this.#hosts.local.certificates.read(name)];
+      if (!before.ok || certificate === null) return this.#save(name, login, by);
+      const { untried: _untried, ...working } = before.value;
+      return this.#save(name, isDeepStrictEqual(working, login) ? working : { ...working, untried: login }, by);
+    });
     if (!saved.ok) return saved;
     // An order that is under way has the old credentials.
     if (saved.value[0]?.change === 'changed') await this.#lego.cancel(name);
@@ -95,7 +99,7 @@ export class Wildcards {
       const remedy = 'Run idunn certificate list.';
       return refused(refusal('certificate-unknown', `There is no wildcard certificate ${name}.`, { remedy }));
     }
-    const removed = await this.#context.secrets.remove(WHOLE_FLEET, name, by);
+    const removed = await this.#turns.take(name, () => this.#context.secrets.remove(WHOLE_FLEET, name, by));
     if (!removed.ok) return removed;
     this.follow();
     await this.#lego.cancel(name);
@@ -118,12 +122,37 @@ export class Wildcards {
     return this.#keeper.stop();
   }
 
+  async #order(authority: AcmeAuthority, name: string): Promise<Awaited<ReturnType<LegoDriver['order']>>> {
+    const stored = await this.#loginOf(name);
+    if (!stored.ok) throw new Error(stored.refusal.reason);
+    const { untried, ...working } = stored.value;
+    const login = untried ?? working;
+    // The authority remembers an account's proof for weeks, and lego would then not use the credentials at all.
+    if (untried !== undefined) await this.#lego.forget(name);
+    const settings = PROVIDER_SETTINGS.get(login.provider) ?? {};
+    const { lego = [] } = this.#context.fleet.last.fleet;
+    const result = await this.#lego.order({ ...login, authority, name, settings, lego });
+    if (untried === undefined || result.kind === 'cancelled') return result;
+    await this.#turns.take(name, async () => {
+      // Somebody may have changed or removed the wildcard during the order.
+      if (!isDeepStrictEqual(await this.#loginOf(name), stored)) return;
+      const saved = await this.#save(name, result.kind === 'issued' ? untried : working, IDUNN);
+      if (!saved.ok) throw new Error(saved.refusal.reason);
+    });
+    if (result.kind !== 'fault') return result;
+    return { ...result, reason: `${result.reason} Idunn has discarded the new credentials, and keeps the old ones.` };
+  }
+
+  #save(name: string, login: StoredLogin, by: Requester): ReturnType<DaemonContext['secrets']['set']> {
+    return this.#context.secrets.set(WHOLE_FLEET, [{ name, bytes: Buffer.from(JSON.stringify(login)) }], by);
+  }
+
   async #names(): Promise<string[]> {
     return (await this.#context.secrets.list(WHOLE_FLEET)).map(({ name }) => name).filter(isWildcardName);
   }
 
-  async #loginOf(name: string): Promise<Outcome<DnsLogin>> {
+  async #loginOf(name: string): Promise<Outcome<StoredLogin>> {
     const secret = await this.#context.secrets.read(WHOLE_FLEET, name);
-    return secret.ok ? ok(JSON.parse(secret.value.toString()) as DnsLogin) : secret;
+    return secret.ok ? ok(JSON.parse(secret.value.toString()) as StoredLogin) : secret;
   }
 }
