@@ -108,8 +108,9 @@ export async function writeBinding(file: string, text: string): ReturnType<typeo
 }
 
 export async function deleteBinding(file: string, stateRoot: string | undefined): Promise<void> {
-  await rm(file);
+  // The file goes last, because a repeat after a crash finds the directory only through it.
   if (stateRoot !== undefined) await removeEmpty(stateRoot);
+  await rm(file);
 }
 
 /** Deletes no file. The empty directories that `addService` made would keep the name from being used again. */

@@ -9,6 +9,7 @@ import { othersThan } from '../domains/apply.ts';
 import { callersOf } from '../domains/edit.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { deleteBinding, recordGrant, resultOf } from '../new-service/add.ts';
+import { readRecord } from '../records.ts';
 import type { SettingsDeps } from './save.ts';
 
 type Ending = { readonly kind: 'down' } | { readonly kind: 'remove'; readonly deleteState: boolean };
@@ -27,18 +28,17 @@ export async function deleteApp(
   const siblings = parts.filter(({ binding }) => binding.source.server === undefined);
   // The servers go last, because the deletion of a database needs them.
   const members = [app.value, ...siblings, ...parts.filter((part) => !siblings.includes(part))];
-  const outside = others.filter((one) => !parts.includes(one)).map(({ binding }) => binding);
+  const hasPreviews =
+    app.value.binding.previews !== undefined || others.some((one) => one.binding.preview_of === target);
+  const outside = others
+    .map(({ binding }) => binding)
+    .filter((one) => one.part_of !== target && one.preview_of !== target);
   for (const { binding } of members) {
-    const needed = refusedIfNeeded(binding, outside);
-    if (needed !== null) return needed;
-    if (binding.source.server !== undefined) continue;
-    const removable = await deps.parts.ending.removal({ target: binding.target, deleteState });
-    if (!removable.ok) return removable;
+    const barred = refusedIfNeeded(binding, outside) ?? (await refusedIfKept(deps, binding, deleteState));
+    if (barred !== null) return barred;
   }
-  if (app.value.binding.previews || outside.some((one) => one.preview_of === target)) {
-    const removed = await removePreviews(deps, target, by);
-    if (!removed.ok) return removed;
-  }
+  const withdrawn = hasPreviews ? await removePreviews(deps, target, by) : ok(null);
+  if (!withdrawn.ok) return withdrawn;
   const stopped = await stopAll(deps, siblings, by);
   if (!stopped.ok) return stopped;
   for (const { binding } of members) {
@@ -50,7 +50,25 @@ export async function deleteApp(
     if (!unbound.ok) return unbound;
   }
   await deps.context.fleet.read();
-  return ok({ schema: 'idunn.service-deleted/v1', target });
+  // A push may have started another preview while the binding was still there.
+  const late = hasPreviews ? await removePreviews(deps, target, by) : ok(null);
+  return late.ok ? ok({ schema: 'idunn.service-deleted/v1', target }) : late;
+}
+
+/** Finds what would refuse a removal, such as a freeze, before anything is deleted. */
+async function refusedIfKept(
+  deps: SettingsDeps,
+  { target, source }: Binding,
+  deleteState: boolean,
+): Promise<Outcome<never> | null> {
+  const { atWork } = await readLive(deps, target);
+  const running = atWork === undefined ? null : await readRecord(deps.context.store, 'transaction', atWork);
+  // After a crash, the engine finishes the removal that it had begun.
+  if (atWork !== undefined && running?.request.kind === 'remove') await resultOf(deps.parts.engine, atWork);
+  const removable = await deps.parts.ending.removal({ target, deleteState });
+  if (removable.ok) return null;
+  // A server is in use until its app is removed.
+  return source.server !== undefined && removable.refusal.code === 'provider-in-use' ? null : removable;
 }
 
 function refusedIfNeeded(binding: Binding, outside: readonly Binding[]): Outcome<never> | null {
@@ -59,7 +77,10 @@ function refusedIfNeeded(binding: Binding, outside: readonly Binding[]): Outcome
     const remedy = `Remove it under Previews of ${production}.`;
     return refused(refusal('request-invalid', `${target} is a preview.`, { remedy }));
   }
-  const [user = outside.find((one) => one.staging_of === target)?.target] = callersOf(binding, outside);
+  const dependent = outside.find(
+    (one) => one.staging_of === target || Object.values(one.secret).some(({ server }) => server === target),
+  );
+  const [user = dependent?.target] = callersOf(binding, outside);
   if (user === undefined) return null;
   const remedy = `Delete ${user} first, or separate the two with \`idunn edit ${user}\`.`;
   return refused(refusal('provider-in-use', `${user} needs ${target}. Nothing was deleted.`, { remedy }));
