@@ -120,6 +120,8 @@ export const openedBackup = backupTrial.pick({ target: true, file: true, notes: 
   variables: z.record(z.string(), z.string()),
 });
 
+export const deleteUploadRequest = z.strictObject({ file: backupFile });
+
 export const backupDownloadRequest = z.strictObject({ file: backupFile });
 
 /** `ticket` fetches the file once, within a minute. */

@@ -60,6 +60,8 @@ export const serviceSettings = z.object({
   impliedSchedule: z.object({ cron: z.string(), timeZone: z.string() }).nullable(),
   offsite: z.object({ bucket: z.string(), keepDays: z.int(), isCovered: z.boolean() }).nullable(),
   compress: z.boolean(),
+  /** The agent of the service's machine has refused `compress`, or another newer setting of the router. */
+  isAgentTooOld: z.boolean(),
   /** `null` unless it is a Compose project. */
   grants: z.array(z.string()).nullable(),
 });

@@ -1,8 +1,9 @@
-// The routes that download and upload a backup.
+// The routes that download and upload a backup, and delete an upload.
 
 import { basename } from 'node:path';
 import { finished } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { isUploadedBackup } from '@idunn/drivers';
 import { type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { routeOf } from '@idunn/schemas/calls';
 import { backupPieceQuery } from '@idunn/schemas/shapes';
@@ -16,6 +17,7 @@ import { uploadRoute } from '../api/upload.ts';
 import { backupOfServer } from '../fleet/apps.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { whyReachesMachine } from '../project-binding/machine-grants.ts';
+import { readRecord } from '../records.ts';
 import { BackupDownloads } from './downloads.ts';
 import { BackupKeeper } from './manager.ts';
 import { withBackupPath } from './own-backup.ts';
@@ -68,6 +70,24 @@ export function backupTransferRoutes(server: FastifyInstance, parts: ApiParts, k
     return null;
   });
 
+  serve('deleteUpload', { knows }, async ({ params: { target }, body, by }) => {
+    // Only the name counts, so that a path cannot lead outside the service's own backups.
+    const found = await withBackupPath(parts, { target, file: basename(body.file) });
+    if (!found.ok) return found;
+    const [{ file }, { context, keeper }] = [found.value, depsOf(parts)];
+    if (!isUploadedBackup(file)) {
+      const remedy = 'Choose a backup that is listed as “Uploaded”.';
+      return refused(refusal('request-invalid', `${basename(file)} was not uploaded, so it stays.`, { remedy }));
+    }
+    if ((await readRecord(context.store, 'target', target))?.queue[0] !== undefined)
+      return refused(refusal('deployment-under-way', `A change of ${target} is running, and may need this backup.`));
+    const host = await keeper.backupsOf(target);
+    const removed = host.ok ? await host.value.remove(target, file).then(() => ok(null), asRefused) : host;
+    if (!removed.ok) return removed;
+    await keeper.record(await by(), 'backup.upload-deleted', target, { file });
+    return parts.backups.list(target);
+  });
+
   uploadRoute(server, { ...routeOf('uploadBackup'), limitBytes: PIECE_LIMIT_BYTES }, async ({ request, bytes }) => {
     const { target = '' } = request.params;
     const query = readQuery(backupPieceQuery, request.query);
@@ -91,7 +111,7 @@ async function keepUpload(
 ): Promise<Outcome<string>> {
   const [{ context, keeper }, by] = [depsOf(parts), await whoAsks(parts, request)];
   const why =
-    isSession(request) && (await whyReachesMachine(context, target, `Run idunn restore ${target} --from FILE`));
+    isSession(request) && (await whyReachesMachine(parts.domains, target, `Run idunn restore ${target} --from FILE`));
   if (why) return refused(why);
   const { fleet } = context.fleet.last;
   // A server's files include its configuration, which can name programs to run.

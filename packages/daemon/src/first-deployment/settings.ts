@@ -2,14 +2,14 @@
 import type { FirstDeploymentAnswer } from '@idunn/client';
 import { quoted, tomlOrEmpty, valueAt, withRecipe } from '@idunn/init';
 import { type Binding, type BindingDocument, withSetting } from '@idunn/release';
-import { machineGrantsOf } from '../project-binding/machine-grants.ts';
+import { machineReach } from '../page/machine-reach.ts';
 
 type Correctable = FirstDeploymentAnswer['settings'];
 
-/** The page cannot change a committed recipe, or choose what a project that reaches the machine shows to visitors. */
+/** The page cannot change a committed recipe, or choose what an app that reaches the machine shows to visitors. */
 export function correctableIn(binding: Binding): Correctable {
   const { compose, source, route } = binding;
-  if (route === undefined || machineGrantsOf(binding).length > 0) return {};
+  if (route === undefined || machineReach({ binding }).length > 0) return {};
   if (compose !== undefined) return { website: compose.website ?? 'app', health: compose.health ?? '' };
   const recipe = tomlOrEmpty(source.fallback?.recipe ?? '');
   const at = (...path: string[]): string => String((valueAt(recipe, path) as string | number | undefined) ?? '');

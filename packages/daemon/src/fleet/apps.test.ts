@@ -17,7 +17,7 @@ function fleetWith(app: object): Fleet {
     { target: 'shop-postgres', source: { server: 'postgres:17', origin: '' } },
     { target: 'shop-redis', source: { server: 'redis' } },
     { target: 'shop-api' },
-  ].map((one) => ({ ...common, part_of: 'shop', ...one }));
+  ].map((one) => ({ ...common, part_of: 'shop', capabilities: [`${one.target}/v1`], ...one }));
   const state = { ...common.state, postgres: { secret: 'postgres' } };
   const secret = { postgres: { server: 'shop-postgres' } };
   const all = [{ ...common, target: 'shop', state, secret, ...app }, ...parts];
@@ -115,6 +115,7 @@ test('a role for an app covers its parts, except one that another app uses', () 
   assert.equal(coveredWith('blog', { link }), 'shop-postgres shop-api');
   assert.equal(coveredWith('blog', { secret: { db: { server: 'shop-postgres' } } }), 'shop-redis shop-api');
   assert.equal(coveredWith('shop-redis', { credential: [{ targets: ['shop', 'faulty'] }] }), 'shop-postgres shop-api');
+  assert.equal(coveredWith('blog', { uses: ['shop-api/v1'] }), 'shop-postgres shop-redis');
   assert.deepEqual(coveredParts(fleet, 'shop-api'), []);
 });
 

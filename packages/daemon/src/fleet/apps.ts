@@ -14,17 +14,21 @@ function appOf({ bindings, parts }: Bound, target: string): Binding | null {
 /** Each message of the live status asks for this, so it is computed once for each reading of the bindings. */
 const sharedByReading = new WeakMap<Bound, ReadonlySet<string>>();
 
-/** The services that another app links to or logs in to, or that give it a secret. */
+/** The services that another app links to, uses or logs in to, or that give it a secret. */
 function sharedIn(fleet: Bound): ReadonlySet<string> {
   const known = sharedByReading.get(fleet);
   if (known !== undefined) return known;
   const ownerOf = (target: string): string => appOf(fleet, target)?.target ?? target;
   const shared = new Set<string>();
+  const parts = [...(fleet.parts?.values() ?? [])].flat();
   for (const [target, { binding }] of fleet.bindings) {
     const isOutside = (other: string): boolean => ownerOf(other) !== ownerOf(target);
     const links = Object.values(binding.link ?? {}).map(({ service }) => service);
     const logins = Object.values(binding.secret).flatMap(({ server }) => server ?? []);
-    for (const used of [...links, ...logins].filter(isOutside)) shared.add(used);
+    const providers = (binding.uses ?? []).flatMap((capability) =>
+      parts.flatMap((part) => (part.capabilities.includes(capability) ? part.target : [])),
+    );
+    for (const used of [...links, ...logins, ...providers].filter(isOutside)) shared.add(used);
     if (binding.credential?.some(({ targets }) => targets.some(isOutside))) shared.add(target);
   }
   sharedByReading.set(fleet, shared);

@@ -121,6 +121,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'GET /v1/targets/:target/backups/download': ofPath,
   // A backup can hold code and name images, which a steward may bring only through the repository.
   'POST /v1/targets/:target/backups/upload': 'operate',
+  'POST /v1/targets/:target/backups/delete': only('file'),
   'GET /v1/targets/:target/databases': 'view',
   // This login may do more than the app's own.
   'POST /v1/targets/:target/databases/password': only('name'),

@@ -2,26 +2,33 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type Binding, pinnedRef } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
-import { admittedDossier } from '../verify/dossier.ts';
+import type { Hosts } from '../machines/hosts.ts';
+import { machineReach } from '../page/machine-reach.ts';
+import { admittedDossier, servedLast } from '../verify/dossier.ts';
 import { hasNoRepository } from './stage.ts';
 
-/** All grants but root and ports. */
-export const reachesMachine = (grant: string): boolean => grant !== 'root' && !grant.startsWith('port:');
-
-export const machineGrantsOf = ({ compose }: Binding): readonly string[] =>
-  compose?.grants.filter(reachesMachine) ?? [];
+export const machineGrantsOf = (binding: Binding): readonly string[] =>
+  binding.compose === undefined ? [] : machineReach({ binding });
 
 /** Why a session may not put data into a service, or get a login to it. `null` if it may. */
 export async function whyReachesMachine(
-  { fleet }: Pick<DaemonContext, 'fleet'>,
+  { context, hosts }: { readonly context: DaemonContext; readonly hosts: Pick<Hosts, 'agentOf'> },
   target: string,
   remedy: string,
 ): Promise<Refusal | null> {
-  const read = await fleet.readFor(target);
+  const read = await context.fleet.readFor(target);
   if (!read.ok) return read.refusal;
-  const binding = fleet.last.fleet.bindings.get(target)?.binding;
-  if (binding !== undefined && machineGrantsOf(binding).length === 0) return null;
-  return refusal('role-insufficient', `The page cannot do this, because ${target} may reach the machine.`, { remedy });
+  const binding = read.value.fleet.bindings.get(target)?.binding;
+  if (binding === undefined) return refusal('target-not-bound', `There is no service ${target}.`);
+  const agent = hosts.agentOf(binding.node);
+  const described = await agent?.setup?.describe().catch(() => null);
+  // An agent that does not answer counts as root.
+  const isRoot = agent === null ? context.machine.account.root : (described?.isRoot ?? true);
+  const launch = (await servedLast(context.store, target))?.plan.launch;
+  const reach = machineReach({ binding, launch, isRoot });
+  if (reach.length === 0) return null;
+  const reason = `The page cannot do this, because ${target} has access to the server: ${reach.join(', ')}.`;
+  return refusal('role-insufficient', reason, { remedy });
 }
 
 /** The page may have stored other versions before the grant was given, so it deploys only the live one again. */

@@ -28,6 +28,9 @@ export class RouteSettingsKeeper {
   readonly #inTurn = createLanes();
   /** Targets whose machine did not take their settings. */
   readonly #missed = new Set<string>();
+  /** Targets whose agent took only the older settings. It gets all of them again when it reconnects. */
+  readonly #onOlderAgent = new Set<string>();
+  readonly onOlderAgent: ReadonlySet<string> = this.#onOlderAgent;
   readonly #sleeping = new Map<string, Sleep>();
   readonly sleeping: ReadonlyMap<string, Sleep> = this.#sleeping;
 
@@ -119,13 +122,14 @@ export class RouteSettingsKeeper {
 
   /** Resends the settings that a silent machine missed. Call it when the machine may be back. */
   sendMissed(): void {
-    for (const target of this.#missed) void this.follow(target);
+    for (const target of new Set([...this.#missed, ...this.#onOlderAgent])) void this.follow(target);
   }
 
   /** For a target that is removed. Another machine deletes its copy with the target's files. */
   forget(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
       this.#missed.delete(target);
+      this.#onOlderAgent.delete(target);
       const applied = await this.#hosts.local.routeSettings.apply(target, {});
       this.#noteSleep(target);
       if (!applied.ok) throw new Error(applied.refusal.reason);
@@ -168,12 +172,14 @@ export class RouteSettingsKeeper {
     const newer = { ...(noindex && { noindex }), ...(compress && { compress }) };
     this.#missed.delete(target);
     const hasOwnRouter = route !== null && !this.#hosts.hasFilesHere(machine);
+    let isOlderAgent = false;
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
       let applied = await send({ ...wanted, ...newer });
       // An older agent refuses all settings for one unknown field, and maintenance must still reach it.
       if (applied?.ok === false && applied.refusal.code === 'agent-too-old') {
         this.#context.log.warn({ target, machine, ...newer }, 'the agent is too old for these settings; upgrade it');
+        isOlderAgent = true;
         applied = await send(wanted);
       }
       if (applied?.ok === true) continue;
@@ -181,6 +187,8 @@ export class RouteSettingsKeeper {
       this.#missed.add(target);
       return applied ?? refused(notAttached(machine));
     }
+    if (isOlderAgent) this.#onOlderAgent.add(target);
+    else this.#onOlderAgent.delete(target);
     return ok('applied');
   }
 

@@ -23,7 +23,7 @@ export function databaseRoutes(server: FastifyInstance, parts: ApiParts, knows: 
     const remedy = 'Look it up where you have set it.';
     if (context === undefined || !password)
       return refused(refusal('request-invalid', `Idunn does not know the password of ${name}.`, { remedy }));
-    const why = isSession(request) && (await whyReachesMachine(context, target, remedy));
+    const why = isSession(request) && (await whyReachesMachine(parts.domains, target, remedy));
     if (why) return refused(why);
     const entry = { kind: 'database.password-shown', subject: target, atMs: parts.clock.wallMs(), body: { name } };
     await context.store.commit({ mutations: [], history: [askedEntry(await by(), entry)] });

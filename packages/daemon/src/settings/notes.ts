@@ -3,13 +3,13 @@ import type { ChangeSettingsRequest } from '@idunn/client';
 import { bytes, dateTimeOf, plural } from '@idunn/client/words';
 import { type Binding, type Fleet, nextTime } from '@idunn/release';
 import { backupSettings, scheduledSettings } from '../backups/settings.ts';
-import { machineGrantsOf } from '../project-binding/machine-grants.ts';
+import { machineReach } from '../page/machine-reach.ts';
 
 export const branchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');
 
 export function pushNotes(binding: Binding): string[] {
   const { target, source } = binding;
-  const grants = machineGrantsOf(binding).join(', ');
+  const grants = machineReach({ binding }).join(', ');
   if (source.poll === undefined) return [`A push no longer deploys ${target}.`];
   return [
     `Each new commit on ${branchName(source.ref)} deploys ${target}. Anyone who can push there can then deploy.`,

@@ -10,7 +10,7 @@ import {
   refusedCell,
 } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
-import { machineGrantsOf } from '../project-binding/machine-grants.ts';
+import { machineReach } from '../page/machine-reach.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
 
 export function sectionsOf(binding: Binding): SettingsSection[] {
@@ -32,14 +32,9 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
 
 /** Whoever chooses the repository chooses the code that uses the binding's grants (I11). */
 export function hasServerAccess(binding: Binding, isRootDaemon: boolean): boolean {
-  const { workload, runner, compose, secret } = binding;
-  if (Object.values(secret).some((one) => (one.file ?? one.command) !== undefined)) return true;
-  if (compose !== undefined) return machineGrantsOf(binding).length > 0;
-  if ([workload, ...Object.values(runner)].some(({ mount, devices }) => mount.length + devices.length > 0)) return true;
-  if (workload.container_root === 'unmapped') return true;
   // An agent may be root although the daemon is not.
-  const mayBeRoot = isRootDaemon || binding.node !== MACHINE;
-  return mayBeRoot && workload.user === undefined && !isStaticBinding(binding) && !isClusterBinding(binding);
+  const isRoot = isRootDaemon || binding.node !== MACHINE;
+  return machineReach({ binding, isRoot, withNewCode: true }).length > 0;
 }
 
 export function lockedSections(binding: Binding, isRootDaemon: boolean): Record<string, string> {

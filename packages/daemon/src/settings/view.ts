@@ -48,6 +48,7 @@ export async function readSettings(
       ? { bucket: offsite.bucket, keepDays: offsite.keepDays, isCovered: isCovered(fleet, target) }
       : null,
     compress: binding.route?.compress === true,
+    isAgentTooOld: deps.drivers.routeSettings.onOlderAgent.has(target),
     grants: compose?.grants ?? null,
   });
 }

@@ -251,6 +251,12 @@ const backups = {
   uploadBackup: post('/v1/targets/:target/backups/upload', 'Send up to 1 MiB of a backup', 'bytes', 'backupUpload', {
     query: 'backupPieceQuery',
   }),
+  deleteUpload: post(
+    '/v1/targets/:target/backups/delete',
+    'Delete an uploaded backup',
+    'deleteUploadRequest',
+    'backups',
+  ),
   getOffsite: get('/v1/offsite', 'The backups in the bucket, read now', 'offsite'),
   initOffsite: post('/v1/offsite', 'Test a bucket, and send backups there', 'offsiteInitRequest', 'offsite'),
   importService: post('/v1/offsite/imports', 'Add an app of another fleet', 'importServiceRequest', 'importedService'),

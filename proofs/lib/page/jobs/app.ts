@@ -12,6 +12,7 @@ import type { Tab } from '../browser.ts';
 import { linkOf } from '../visit.ts';
 import { addDiary, press, submit } from './diary.ts';
 import type { GuardedRequest, PageJobs } from './jobs.ts';
+import { giveOwnUser } from './own-user.ts';
 import { askAs, openDevice } from './people-device.ts';
 
 const REQUESTS: readonly GuardedRequest[] = [
@@ -20,6 +21,7 @@ const REQUESTS: readonly GuardedRequest[] = [
   { path: '/v1/targets/diary/backups/download', body: { file: 'diary_any.tar.gz' } },
   { path: '/v1/targets/diary/backups/download', body: { file: '/nowhere/diary_any.tar.gz' }, allowed: 'nobody' },
   { path: '/v1/targets/diary/backups/download?ticket=guessed', allowed: 'nobody' },
+  { path: '/v1/targets/diary/backups/delete', body: { file: 'diary_any.tar.gz' } },
   { path: '/v1/targets/diary/backups/upload?upload=any&size=2&offset=0', body: {}, type: 'application/octet-stream' },
 ];
 
@@ -43,6 +45,7 @@ export const jobs: PageJobs = async (context) => {
   await appendFile(join(fleet.directory, 'fleet.toml'), (await startPebble(scope, sitePorts(fleet))).fleetTable);
   await addSite(fleet, 'shop', ['shop.example.localhost'], true);
   const diary = await addDiary(fleet, false, { hasMysql: true, port });
+  await giveOwnUser(fleet);
   await fleet.daemon();
   await idunn('add', 'mariadb', '--to', 'diary', '--port', String(port + 1));
   await diary.up();
@@ -116,6 +119,10 @@ export const jobs: PageJobs = async (context) => {
   await mate.page.goto('/services/diary?tab=backups');
   await upload(saved.buffer, mate);
   await shows(mate, 'is uploaded and intact');
+  await press(row(mate, 'Uploaded'), 'Delete');
+  await press(mate.page.getByRole('dialog'), 'Delete');
+  await shows(mate, 'The uploaded backup is deleted.');
+  await row(mate, 'Uploaded').waitFor({ state: 'detached' });
   // The outsiders come through the relay, which `idunn open` uses only without a domain.
   await idunn('dashboard', 'domain', '--remove');
   return {

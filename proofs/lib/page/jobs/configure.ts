@@ -6,14 +6,16 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
+import { withSetting } from '@idunn/release';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
 import type { Page } from 'playwright-core';
 import { needsGroups } from '../../../../tests/e2e/lib/groups.ts';
 import { until } from '../../../../tests/e2e/lib/until.ts';
-import { IS_ROOT, OWN_USERS } from '../../../../tests/e2e/lib/users.ts';
+import { IS_ROOT } from '../../../../tests/e2e/lib/users.ts';
 import { type Claim, claim } from '../../proof.ts';
 import { addDiary, diaryServer, press, submit } from './diary.ts';
 import type { GuardedRequest, JobsContext, PageJobs } from './jobs.ts';
+import { giveOwnUser } from './own-user.ts';
 
 const requests: readonly GuardedRequest[] = [
   { path: '/v1/targets/ghostlight/settings' },
@@ -47,9 +49,7 @@ export const jobs: PageJobs = async (context) => {
   const { fleet, open } = context;
   const diary = await addDiary(fleet, false);
   const binding = join(fleet.directory, 'bindings/diary.toml');
-  // The page does not change the repository of an app that runs as root.
-  if (IS_ROOT && !OWN_USERS)
-    await writeFile(binding, (await readFile(binding, 'utf8')).replace('[workload]', '[workload]\nuser = "irc"'));
+  await giveOwnUser(fleet);
   await fleet.daemon();
   await diary.up();
   await diary.get('/write/a');
@@ -131,12 +131,29 @@ async function previews({ page, fleet, look }: Scene): Promise<Claim> {
   return claim('the page turns previews on', listed.ok && listed.value.max === 3);
 }
 
-async function limitsAndHealth({ page, fleet, diary, look }: Scene): Promise<Claim> {
+/** Leaves the settings as a failed deployment does, and returns whether Undo brings back their text. */
+async function undoesFailure({ page, binding, look }: Scene): Promise<boolean> {
+  const before = await readFile(binding, 'utf8');
+  await writeFile(
+    binding,
+    withSetting(withSetting(before, 'health', 'path', '"/typo"'), 'limits', 'memory_bytes', '9000000'),
+  );
+  await page.reload();
+  await page.getByRole('button', { name: 'Undo' }).scrollIntoViewIfNeeded();
+  await look('undo');
+  await press(page, 'Undo');
+  await submit(page, 'Apply', 'Saved.');
+  return (await readFile(binding, 'utf8')).trim() === before.trim();
+}
+
+async function limitsAndHealth(scene: Scene): Promise<Claim> {
+  const { page, fleet, diary, look } = scene;
   await press(card(page, 'Limits'), 'Change');
   await fill(page, 'Memory (MiB)', '300');
   await pressUntil(page, 'Review', 'deploys the live version again');
   await look('review');
   await submit(page, 'Apply', 'The change is live.');
+  const keepsOwnCheck = await undoesFailure(scene);
   await press(card(page, 'Health check'), 'Change');
   await fill(page, 'Path', 'write/h');
   await pressUntil(page, 'Review', 'only if /write/h answers');
@@ -144,7 +161,11 @@ async function limitsAndHealth({ page, fleet, diary, look }: Scene): Promise<Cla
   const settings = await fleet.client.settings('diary');
   const isLimited = settings.ok && settings.value.live?.limits[0]?.memoryBytes === 300 * 2 ** 20;
   const wasAsked = (await diary.get())['words'].includes('h');
-  return claim('a limit goes live, and the page’s health path replaces the recipe’s', isLimited && wasAsked);
+  const keepsPath = await undoesFailure(scene);
+  return claim(
+    'a limit and a health path go live, and Undo returns to them',
+    isLimited && wasAsked && keepsOwnCheck && keepsPath,
+  );
 }
 
 async function staleSchedule({ page, binding }: Scene): Promise<Claim> {

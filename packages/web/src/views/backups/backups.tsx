@@ -7,7 +7,7 @@ import { type ReportProgress, startTask, TaskNotice, type TaskState, useTask } f
 import { post } from '../../api.ts';
 import { useHistoryHead } from '../../asking.ts';
 import { Empty } from '../../components/empty.tsx';
-import { Section } from '../../components/form.tsx';
+import { FormDialog, Section } from '../../components/form.tsx';
 import { Ago, dateTimeText, Prose, Refusal } from '../../components/index.ts';
 import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
@@ -74,9 +74,10 @@ function BackupList(props: TabProps) {
   const isSqlServer = PRODUCTS[server?.kind ?? '']?.shell !== undefined;
   const key = backupTask(target);
   const task = useTask(key);
-  const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone}`);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);
   const [showsAll, setShowsAll] = useState(false);
+  const [unwanted, setUnwanted] = useState<BackupAnswer | null>(null);
+  const { listed, own, newest } = useBackups(props, `${useHistoryHead()} ${task?.tone} ${unwanted?.file}`);
   const mayChange = mayOperate(session, target);
   const { codeOf } = useRecentCode(target, props.version);
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
@@ -176,7 +177,8 @@ function BackupList(props: TabProps) {
                 <td className="buttons">
                   {button('Test restore', 'small', () => test(one))}{' '}
                   {button('Download', 'small', () => startTask(key, (report) => download(one, report)))}{' '}
-                  {button('Restore', 'small danger', () => setChosen(one))}
+                  {button('Restore', 'small danger', () => setChosen(one))}{' '}
+                  {one.isUploaded && mayOperate(session) && button('Delete', 'small danger', () => setUnwanted(one))}
                 </td>
               )}
             </tr>
@@ -189,6 +191,18 @@ function BackupList(props: TabProps) {
             Show {folded.length} from before {target} first went live
           </button>
         </p>
+      )}
+      {unwanted && (
+        <FormDialog
+          title="Delete the uploaded backup"
+          submitLabel="Delete"
+          danger
+          send={() => post(`/v1/targets/${target}/backups/delete`, { file: idOf(unwanted) })}
+          onDone={() => startTask(key, async () => ({ tone: 'good', text: 'The uploaded backup is deleted.' }))}
+          onClose={() => setUnwanted(null)}
+        >
+          <p>This deletes the backup of {dateTimeText(unwanted.takenAt)} from the server. The app’s data stays.</p>
+        </FormDialog>
       )}
       {chosen && (
         <RestoreDialog

@@ -43,7 +43,7 @@ export const Locked = ({ reason }: { readonly reason: string | undefined }) =>
     </p>
   );
 
-const send = ({ target, digest }: ServiceSettings, edit: SettingsEdit, dryRun: boolean) =>
+export const sendEdit = ({ target, digest }: ServiceSettings, edit: SettingsEdit, dryRun: boolean) =>
   post<SettingsChange>(`/v1/targets/${target}/settings`, { ...edit, digest, dryRun });
 
 function follow({ target, deployment }: SettingsChange): void {
@@ -52,7 +52,7 @@ function follow({ target, deployment }: SettingsChange): void {
     report('Starting the app with the change…');
     const ended = await awaitTransaction(deployment.transaction);
     if (ended.ok) return { tone: 'good', text: 'The change is live.' };
-    const text = 'Saved, but not live. The next deployment uses this setting, so correct or undo it first.';
+    const text = 'Saved, but not live. The next deployment uses this setting, so correct it or press Undo.';
     return { tone: 'bad', text, refusal: ended.refusal };
   }
   startTask(settingsTask(target), outcome, { isDurable: true });
@@ -87,7 +87,7 @@ export function ChangeDialog({ title, settings, read, onRefusal, onClose, childr
   const [review, setReview] = useState<{ edit: SettingsEdit; change: SettingsChange } | null>(null);
   async function ask(form: FormData): Promise<Answer<SettingsChange>> {
     const edit = read(form);
-    const answer = await send(settings, edit, true);
+    const answer = await sendEdit(settings, edit, true);
     if (answer.ok) setReview({ edit, change: answer.value });
     else onRefusal?.(answer.refusal);
     return answer;
@@ -97,7 +97,7 @@ export function ChangeDialog({ title, settings, read, onRefusal, onClose, childr
       title={title}
       submitLabel={review ? 'Apply' : 'Review'}
       command={review ? ['edit', settings.target] : undefined}
-      send={review ? () => send(settings, review.edit, false) : ask}
+      send={review ? () => sendEdit(settings, review.edit, false) : ask}
       hasNextStep={review === null}
       onBack={review ? () => setReview(null) : undefined}
       onDone={follow}
@@ -115,14 +115,14 @@ export function ChangeDialog({ title, settings, read, onRefusal, onClose, childr
 export function SwitchDialog(props: SettingsDialogProps & { readonly title: string; readonly edit: SettingsEdit }) {
   const { title, settings, edit, onClose } = props;
   const [review, setReview] = useState<Answer<SettingsChange> | null>(null);
-  useEffect(() => void send(settings, edit, true).then(setReview), []);
+  useEffect(() => void sendEdit(settings, edit, true).then(setReview), []);
   return (
     <FormDialog
       title={title}
       submitLabel="Apply"
       command={['edit', settings.target]}
       disabled={review?.ok !== true}
-      send={() => send(settings, edit, false)}
+      send={() => sendEdit(settings, edit, false)}
       onDone={follow}
       onClose={onClose}
     >

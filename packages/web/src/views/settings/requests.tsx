@@ -42,13 +42,16 @@ function HealthDialog(props: SettingsDialogProps) {
   );
 }
 
-export const Compression = ({ settings: { compress }, button }: SettingsCardProps) => (
+export const Compression = ({ settings: { compress, isAgentTooOld }, button }: SettingsCardProps) => (
   <Section
     title="Compression"
     hint="Makes pages and scripts load faster."
     action={button(compress ? 'Turn off' : 'Turn on', CompressionDialog)}
   >
-    <Facts of={{ Status: <OnOff isOn={compress} /> }} />
+    <Facts of={{ Status: compress && isAgentTooOld ? <NotLive /> : <OnOff isOn={compress} /> }} />
+    {compress && isAgentTooOld && (
+      <p className="muted">Idunn on this app’s server is too old to compress. Upgrade it, and compression starts.</p>
+    )}
   </Section>
 );
 

@@ -15,6 +15,7 @@ import { PreviewSettings } from './previews.tsx';
 import { DeployOnPush } from './push.tsx';
 import { Repository } from './repository.tsx';
 import { Compression, HealthCheck } from './requests.tsx';
+import { UndoNotice } from './undo.tsx';
 
 /** A dialog keeps the settings that it was opened with, so that the daemon can refuse a stale edit. */
 type Opened = { readonly Dialog: ComponentType<SettingsDialogProps>; readonly settings: ServiceSettings };
@@ -64,6 +65,7 @@ export default function Settings({ status, version }: TabProps) {
       {has('repository') && <Repository {...card} />}
       {has('deployOnPush') && <DeployOnPush {...card} />}
       {has('previews') && <PreviewSettings {...card} />}
+      {has('limits') && task?.tone !== 'info' && <UndoNotice {...card} hasFailed={task?.tone === 'bad'} />}
       {has('limits') && (
         <div className="columns">
           <Limits {...card} />

@@ -1,0 +1,57 @@
+// Decides whether an app reaches its machine. A session must not control what such an app runs or reads (I11). Pure.
+import {
+  type Binding,
+  containerOf,
+  isClusterBinding,
+  isStaticBinding,
+  type Plan,
+  projectOf,
+  runtimeHas,
+} from '@idunn/release';
+
+interface AppFacts {
+  readonly binding?: Binding | undefined;
+  /** The live launch, because a container keeps a grant that the binding has lost since. */
+  readonly launch?: Plan['launch'] | undefined;
+  /** Whether a process is root unless the binding names a user. Without a binding: whether the live one is root. */
+  readonly isRoot?: boolean;
+  /** New code is also built, and can ask for every secret of the binding. */
+  readonly withNewCode?: boolean;
+}
+
+const AS_ROOT = 'the user root';
+
+/** What the app may use of its machine, in words for a refusal. It is empty if the app reaches nothing. */
+export function machineReach(facts: AppFacts): readonly string[] {
+  return [...new Set([...reachOfBinding(facts), ...reachOfLaunch(facts)])];
+}
+
+/** The page itself gives a project root in its containers, and a port. */
+const beyondProject = (grants: readonly string[]): string[] =>
+  grants.filter((grant) => grant !== 'root' && !grant.startsWith('port:'));
+
+function reachOfBinding({ binding, isRoot = false, withNewCode = false }: AppFacts): string[] {
+  if (binding === undefined) return [];
+  const { workload, runner, compose, secret } = binding;
+  const fetched = Object.entries(secret).flatMap(([name, { file, command }]) =>
+    withNewCode && (file ?? command) !== undefined ? [`the secret ${name}`] : [],
+  );
+  if (compose !== undefined) return [...beyondProject(compose.grants), ...fetched];
+  const paths = [workload, ...(withNewCode ? Object.values(runner) : [])].flatMap(({ mount, devices }) => [
+    ...mount.map(({ source }) => source),
+    ...devices,
+  ]);
+  const hasProcess =
+    !isStaticBinding(binding) && !isClusterBinding(binding) && (withNewCode || !runtimeHas(workload, 'confines-tasks'));
+  const hasRoot = workload.container_root === 'unmapped' || (isRoot && hasProcess && workload.user === undefined);
+  return [...paths, ...(hasRoot ? [AS_ROOT] : []), ...fetched];
+}
+
+function reachOfLaunch({ binding, launch, isRoot = false }: AppFacts): string[] {
+  if (launch === undefined) return [];
+  const project = projectOf(launch);
+  if (project !== null) return beyondProject(project.grants);
+  const { mounts = [], devices = [], root } = containerOf(launch) ?? {};
+  const hasRoot = root === 'unmapped' || (binding === undefined && isRoot && launch.program.kind !== 'image');
+  return [...mounts.map(({ source }) => source), ...devices, ...(hasRoot ? [AS_ROOT] : [])];
+}

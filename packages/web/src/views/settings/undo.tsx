@@ -1,0 +1,40 @@
+// The way back from limits or a health path that did not go live. It starts from what runs, so it survives a reload.
+import type { ServiceSettings } from '@idunn/client';
+import { useEffect, useState } from 'react';
+import {
+  type SettingsCardProps,
+  type SettingsDialogProps,
+  type SettingsEdit,
+  SwitchDialog,
+  sendEdit,
+} from './change-dialog.tsx';
+
+export function UndoNotice({ settings, button, hasFailed }: SettingsCardProps & { readonly hasFailed: boolean }) {
+  const { live, limits, healthPath } = settings;
+  if (live === null) return null;
+  const hasOtherPath = healthPath !== null && healthPath !== live.healthPath;
+  if (!hasFailed && !hasOtherPath && JSON.stringify(limits) === JSON.stringify(live.limits)) return null;
+  return (
+    <div className="notice warn">
+      <span>A saved limit or health path is not live. The next deployment uses it.</span>
+      {button('Undo', UndoDialog)}
+    </div>
+  );
+}
+
+async function editBackToLive(settings: ServiceSettings): Promise<SettingsEdit> {
+  const { live, sections } = settings;
+  if (live === null) return {};
+  const { limits, healthPath } = live;
+  if (!sections.includes('healthPath')) return { limits };
+  // The live path may be the app's own. Saving it would override the repository, and make a project's check stricter.
+  const own = await sendEdit(settings, { limits, healthPath: null }, true);
+  const isOwn = own.ok && !own.value.difference?.changes.some(({ setting }) => setting.startsWith('health'));
+  return { limits, healthPath: isOwn ? null : healthPath };
+}
+
+function UndoDialog(props: SettingsDialogProps) {
+  const [edit, setEdit] = useState<SettingsEdit | null>(null);
+  useEffect(() => void editBackToLive(props.settings).then(setEdit), [props.settings]);
+  return edit && <SwitchDialog {...props} title="Go back to the live settings" edit={edit} />;
+}
