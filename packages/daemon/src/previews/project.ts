@@ -94,7 +94,8 @@ export async function projectNotes(
   const record = await readRecord(store, 'target', preview);
   const served = record && lastServed(record);
   const plan = served && (await readServicePlan(store, served.plan));
-  const withheld = plan ? projectOf(plan.launch)?.withheld : undefined;
+  const contract = plan ? projectOf(plan.launch) : null;
+  const [withheld, unlimited] = [contract?.withheld, contract?.unenforcedLimits?.join(' or ')];
   if (withheld === undefined) return [];
   const isScrubbed = scrub !== false || neutralise.length > 0;
   const which = `PostgreSQL, MySQL or SQLite database${isScrubbed ? ' that the scrub changes' : ''}`;
@@ -102,6 +103,9 @@ export async function projectNotes(
     ? 'Redis and other databases start empty. Other files are copied as they are, and may still hold deleted data.'
     : 'All other data starts empty.';
   return [
+    ...(unlimited
+      ? [`Docker on this server cannot limit ${unlimited}, so this preview can slow or stop your other apps.`]
+      : []),
     ...(withheld.length > 0
       ? [`A preview gets nothing of the server, so it runs without ${withheld.join(', ')}.`]
       : []),

@@ -18,6 +18,7 @@ export { writePlaceholders } from './read/placeholders.ts';
 export { outlineProject } from './read/plan.ts';
 export { surveyProject } from './read/survey.ts';
 export { readProjectTexts } from './read/texts.ts';
+export { unenforcedLimits } from './run/enforcement.ts';
 export { projectScrubber } from './scrub/scrub-project.ts';
 export { copiesRemoved, removeLeftoverCopies } from './trial/copy.ts';
 export { rehearseProject } from './trial/rehearse.ts';

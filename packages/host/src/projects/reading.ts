@@ -10,7 +10,10 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
     async outline(order, stage, signal, unstaged) {
       const { driver, context } = await projects.load();
       await driver.writePlaceholders(treeOf(stage), unstaged);
-      const outline = await driver.outlineProject(context, order, treeOf(stage), signal);
+      const asked = await driver.unenforcedLimits(context);
+      // A plan that promises no limit needs no running Docker.
+      if (!asked.ok && (order.boundLimits || order.isPreview)) return asked;
+      const outline = await driver.outlineProject(context, order, treeOf(stage), signal, asked.ok ? asked.value : []);
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },
     async survey(order, stage, signal) {

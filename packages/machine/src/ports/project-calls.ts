@@ -49,6 +49,8 @@ const order = typed<ProjectOrder>(
     secrets: shownPlan.shape.launch.shape.secrets,
     takeOver: text.exactOptional(),
     isPreview: z.literal(true).exactOptional(),
+    mayBeFork: z.literal(true).exactOptional(),
+    boundLimits: compose.shape.unenforcedLimits,
     isStaging: z.literal(true).exactOptional(),
     closesOtherPorts: z.literal(true).exactOptional(),
     generated: list(text),

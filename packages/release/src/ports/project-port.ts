@@ -18,6 +18,10 @@ export interface ProjectOrder extends ProjectFiles {
   readonly takeOver?: string;
   /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */
   readonly isPreview?: true;
+  /** The commit is that of a pull request. */
+  readonly mayBeFork?: true;
+  /** What the binding limits. Docker must enforce each. */
+  readonly boundLimits?: NonNullable<ProjectContract['unenforcedLimits']>;
   /** A staging runs without the ports that it was not granted, and needs a grant for each outside server. */
   readonly isStaging?: true;
   /** A published port without a grant stays closed, and refuses nothing. */

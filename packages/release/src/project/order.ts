@@ -1,6 +1,7 @@
 import type { ComposeBinding } from '../binding/compose.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference } from '../binding/secrets.ts';
+import { PULL_REF } from '../configuration/fields.ts';
 import { listenAddresses } from '../plan/host-facts.ts';
 import { launchValue } from '../plan/launch.ts';
 import { compileSecrets } from '../plan/secrets.ts';
@@ -12,6 +13,11 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
   const { files = [], dockerfile, profiles, website, grants, untracked } = compose;
   const [service, port] = website?.split(':') ?? [];
   const uploaded = new Set(Object.values(untracked).flatMap((file) => ('secret' in file ? file.secret : [])));
+  const limits = [binding.limits, ...Object.values(compose.limits ?? {})];
+  const boundLimits = [
+    ...(limits.some((one) => one.memory_bytes !== undefined) ? (['memory'] as const) : []),
+    ...(limits.some((one) => one.cpu_millis !== undefined) ? (['CPU'] as const) : []),
+  ];
   return {
     target,
     files,
@@ -27,6 +33,8 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),
     ...(compose.take_over !== undefined && binding.preview_of === undefined && { takeOver: compose.take_over }),
     ...(binding.preview_of !== undefined && { isPreview: true }),
+    ...(binding.preview_of !== undefined && PULL_REF.test(binding.source.ref) && { mayBeFork: true }),
+    ...(boundLimits.length > 0 && { boundLimits }),
     ...(binding.staging_of !== undefined && { isStaging: true }),
     environment: Object.fromEntries(
       Object.entries(environment).flatMap(([name, value]) => {

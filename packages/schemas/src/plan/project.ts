@@ -70,6 +70,8 @@ export const compose = z.object({
   takeOver: z.exactOptional(z.string()),
   /** Set for a preview: the grants that its compose file asks for, and without which it runs. */
   withheld: z.exactOptional(z.array(z.string())),
+  /** Set for a preview: the default limits that Docker cannot enforce, and without which it runs. */
+  unenforcedLimits: z.exactOptional(z.array(z.enum(['memory', 'CPU', 'processes']))),
 });
 
 /** The part of a state's contract that only a Compose project has. */

@@ -4,7 +4,7 @@ import { addAbortListener } from 'node:events';
 import { totalmem } from 'node:os';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
-import { type ComposeGrant, type DockerfileGrant, stagesDirectory } from '@idunn/release';
+import { type ComposeGrant, type DockerfileGrant, projectOf, stagesDirectory } from '@idunn/release';
 import { type BuildSurroundings, startBuild } from '../../build/dockerfile/build.ts';
 import { wayToBuildKit } from '../../build/dockerfile/builder.ts';
 import { asClone } from '../../build/dockerfile/clone.ts';
@@ -44,6 +44,7 @@ export async function buildConfined(work: PreviewBuild, build: ProjectImageBuild
   const stage = section.target ? { stage: section.target } : {};
   const dockerfile = { file, context: context || '.', args: Object.fromEntries(args), archive: '', ...stage };
   const request = { ...site.request, history: work.project, step: { ...site.request.step, dockerfile } };
+  const isUnlimited = projectOf(work.project.launch)?.unenforcedLimits?.includes('memory');
   const grant: DockerfileGrant = {
     kind: 'dockerfile',
     allowedPrograms: {},
@@ -51,7 +52,7 @@ export async function buildConfined(work: PreviewBuild, build: ProjectImageBuild
     lockfile: null,
     // `obtainForPreview` judges each image.
     registries: facts.images.flatMap((image) => imageName(image)?.registry ?? []),
-    limits: { memoryBytes: Math.floor(MEMORY_SHARE * totalmem()), cpuMillis: null },
+    limits: { memoryBytes: isUnlimited ? null : Math.floor(MEMORY_SHARE * totalmem()), cpuMillis: null },
     network,
   };
   const uploads = new Map(loaded.uploads);

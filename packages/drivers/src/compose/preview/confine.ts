@@ -1,11 +1,13 @@
 // Gives a preview's containers their user, their limits and their closed network.
 import { availableParallelism, totalmem } from 'node:os';
-import { type Outcome, ok } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
+import { type Outcome, ok, refused } from '@idunn/kernel';
+import { type LaunchContract, projectOf } from '@idunn/release';
 import type { FileOwner } from '../../system/files.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { itemsOf, tableOf } from '../read/grants/findings.ts';
+import { notEnforceable, unenforcedLimits } from '../run/enforcement.ts';
 import type { WithEngine } from '../run/engine-api.ts';
+import { limitsOf } from '../run/limits.ts';
 import { countOf, deployOf, mapValues, without } from '../run/services.ts';
 import { NO_WAY_OUT } from '../trial/isolate.ts';
 
@@ -19,8 +21,8 @@ export interface PreviewConfinement {
   readonly user: FileOwner | null;
   /** For all containers together. */
   readonly memoryBytes: number;
-  /** For each container. */
-  readonly cores: number;
+  /** For each container. `null` if Docker cannot limit CPU, because it then refuses a container with `cpus`. */
+  readonly cores: number | null;
 }
 
 export async function previewUser(
@@ -40,9 +42,16 @@ export async function confinePreview(
 ): Promise<Outcome<ComposeModel>> {
   const user = await previewUser(context, launch);
   if (!user.ok) return user;
+  const unenforced = await unenforcedLimits(context);
+  if (!unenforced.ok) return unenforced;
+  // The server may have lost a controller since the plan was made.
+  const lost = unenforced.value.filter((kind) => !projectOf(launch)?.unenforcedLimits?.includes(kind));
+  if (lost.length > 0) return refused(notEnforceable(lost, 'Reset the preview.'));
   const memoryBytes = launch.limits.memoryBytes ?? Math.floor(totalmem() / 2);
   const cores = Math.min(availableParallelism(), (launch.limits.cpuMillis ?? Infinity) / 1_000);
-  return ok(confinedModel(model, { user: user.value, memoryBytes, cores }));
+  return ok(
+    confinedModel(model, { user: user.value, memoryBytes, cores: unenforced.value.includes('CPU') ? null : cores }),
+  );
 }
 
 /** Takes a model that has passed `withoutGrants`. Pure. */
@@ -53,12 +62,12 @@ export function confinedModel(model: ComposeModel, { user, memoryBytes, cores }:
     const written = limitsOf(service);
     const memory = memoryOf(service, share);
     return {
-      ...service,
+      ...without(service, 'cpus'),
       ...(user && asUser(service, user)),
       deploy: without(deployOf(service), 'resources'),
       mem_limit: memory,
       memswap_limit: memory,
-      cpus: lowest(cores, service['cpus'], written['cpus']),
+      ...(cores !== null && { cpus: lowest(cores, service['cpus'], written['cpus']) }),
       cpu_shares: CPU_SHARES,
       pids_limit: lowest(processes, service['pids_limit'], written['pids']),
     };
@@ -79,9 +88,6 @@ function memoryShare({ services }: ComposeModel, total: number): number {
   }
   return total;
 }
-
-const limitsOf = (service: ModelService): Readonly<Record<string, unknown>> =>
-  tableOf(tableOf(tableOf(service['deploy'])['resources'])['limits']);
 
 const memoryOf = (service: ModelService, limit: number): number =>
   lowest(limit, service['mem_limit'], limitsOf(service)['memory']);

@@ -69,3 +69,9 @@ test('all containers together stay within the preview’s memory', () => {
   assert.deepEqual(limits(0, 100, 900), [450, 100, 450]);
   assert.deepEqual(limits(700, 200), [700, 200]);
 });
+
+test('a Docker without CPU quotas gets no cpus, which it would refuse', () => {
+  const model = withoutGrants({ services: { web: { cpus: 0.5 } } });
+  const { web } = confinedModel(model, { ...LIMITS, cores: null }).services;
+  assert.deepEqual([web?.['cpus'], web?.['mem_limit']], [undefined, 1_000]);
+});

@@ -1,6 +1,7 @@
 import type { Outcome } from '@idunn/kernel';
 import type { ProjectOrder, ProjectOutline } from '@idunn/release';
 import { outlinePreview } from '../preview/outline.ts';
+import { type LimitKinds, withEnforcement } from '../run/enforcement.ts';
 import { inspectProject } from './inspect.ts';
 import { outlineOf } from './outline.ts';
 import type { ReadingContext } from './sandboxed.ts';
@@ -12,8 +13,12 @@ export async function outlineProject(
   order: ProjectOrder,
   tree: string,
   signal: AbortSignal,
+  unenforced: LimitKinds = [],
 ): Promise<Outcome<ProjectOutline>> {
   const inspected = await inspectProject(context, order, tree, signal);
+  if (!inspected.ok) return inspected;
   const outline = order.isPreview ? outlinePreview : outlineOf;
-  return inspected.ok ? outline(order, inspected.value, (path) => trackedAt(tree, path)) : inspected;
+  const outlined = outline(order, inspected.value, (path) => trackedAt(tree, path));
+  const { model } = inspected.value;
+  return outlined.ok && model !== null ? withEnforcement(order, outlined.value, model, unenforced) : outlined;
 }

@@ -18,6 +18,8 @@ export function withLimits(model: ComposeModel, limits: ProjectContract['limits'
 const resourcesOf = (service: ModelService): ReturnType<typeof tableOf> =>
   tableOf(tableOf(service['deploy'])['resources']);
 
+export const limitsOf = (service: ModelService): ReturnType<typeof tableOf> => tableOf(resourcesOf(service)['limits']);
+
 /** Compose refuses a service in which the two spellings of a limit differ, so `deploy` follows if it has the table. */
 function withResource(service: ModelService, table: 'limits' | 'reservations', values: object): ModelService {
   const resources = resourcesOf(service);

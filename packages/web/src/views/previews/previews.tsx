@@ -85,7 +85,6 @@ function Card({ preview, onChange }: { preview: Preview; onChange: (action: keyo
     Now: step,
     Data: liveCommit && describePreviewData(preview),
     Migration: migration && describeMigration(migration),
-    Variables: notes.join(' ') || null,
     'Without a push, removed on': expiresAt.slice(0, 10),
   };
   return (
@@ -104,6 +103,11 @@ function Card({ preview, onChange }: { preview: Preview; onChange: (action: keyo
         </div>
       </div>
       <Facts of={facts} />
+      {notes.map((note) => (
+        <p key={note} className="notice">
+          {note}
+        </p>
+      ))}
       {failure && <Refusal refusal={failure} />}
     </section>
   );
