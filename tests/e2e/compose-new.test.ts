@@ -35,6 +35,20 @@ exec httpd -f -p 8000 -h /www
 `,
 };
 
+async function openForm(browser: Parameters<typeof openTab>[0], link: string) {
+  const { page } = await openTab(browser, new URL(link).origin);
+  page.setDefaultTimeout(60_000);
+  await page.goto(link);
+  await page.getByRole('navigation').first().waitFor();
+  await page.goto('/new');
+  return {
+    page,
+    press: (name: string | RegExp) => page.getByRole('button', { name }).last().click(),
+    fill: (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text),
+    address: page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ }),
+  };
+}
+
 test('a private compose repository gets its variables, its port and an address', { skip }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
@@ -44,17 +58,10 @@ test('a private compose repository gets its variables, its port and an address',
   });
   const host = await sshServer(t, join(fleet.work, 'sshd'));
   await using browser = await launchBrowser();
-  const link = await linkOf(fleet, t);
-  const { page } = await openTab(browser, new URL(link).origin);
-  page.setDefaultTimeout(60_000);
+  const { page, press, fill, address } = await openForm(browser, await linkOf(fleet, t));
   const report: AxeReport = {};
   const look = (name: string) => inspect(page, name, report, process.env['IDUNN_PAGE_REPORT']);
-  const press = (name: string | RegExp) => page.getByRole('button', { name }).last().click();
-  const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
   try {
-    await page.goto(link);
-    await page.getByRole('navigation').first().waitFor();
-    await page.goto('/new');
     await fill('Repository URL', host.url + project.repository);
     await press('Continue');
     await page.getByLabel('publishes the fingerprint').check();
@@ -85,7 +92,6 @@ test('a private compose repository gets its variables, its port and an address',
     await fill('Website', 'web:8000');
     await page.getByText(/last health check.*only on 8000/).waitFor();
     await press('Deploy again');
-    const address = page.getByRole('region', { name: 'Address' }).getByRole('link', { name: /^http/ });
     const url = await address.innerText();
     await page.getByText('Further ports').click();
     await page.getByText(' up shop --grant port:0.0.0.0:6379').waitFor();
@@ -102,22 +108,6 @@ test('a private compose repository gets its variables, its port and an address',
     await look('backups');
     await page.goto('/services/shop');
     await page.getByRole('link', { name: 'Open Settings' }).waitFor();
-
-    // This image starts as root, which a plain Docker cannot map.
-    await page.goto('/new');
-    await page.getByLabel('Docker image').check();
-    await fill('Image name', 'busybox');
-    await page.getByText('Environment variables').click();
-    await fill('Variables', 'WORD=hello');
-    await page.getByText('More options').click();
-    await fill('Container port', '8000');
-    await fill('Volumes', '/www');
-    await fill('Start command', `sh -c 'echo $WORD $(id -u) > /www/index.html; exec httpd -f -p 8000 -h /www'`);
-    await press('Continue');
-    await page.getByText('writes a compose file for it').waitFor();
-    await look('image');
-    await press('Deploy busybox');
-    assert.equal(await (await fetch(await address.innerText())).text(), 'hello 0\n');
   } catch (error) {
     t.diagnostic(await page.locator('main').innerText());
     throw error;
@@ -126,4 +116,23 @@ test('a private compose repository gets its variables, its port and an address',
     Object.values(report).flatMap(({ violations }) => violations),
     [],
   );
+});
+
+test('an image that starts as root goes live under a plain Docker', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  await using browser = await launchBrowser();
+  const { page, press, fill, address } = await openForm(browser, await linkOf(fleet, t));
+  await page.getByLabel('Docker image').check();
+  await fill('Image name', 'busybox');
+  await page.getByText('Environment variables').click();
+  await fill('Variables', 'WORD=hello');
+  await page.getByText('More options').click();
+  await fill('Container port', '8000');
+  await fill('Volumes', '/www');
+  await fill('Start command', `sh -c 'echo $WORD $(id -u) > /www/index.html; exec httpd -f -p 8000 -h /www'`);
+  await press('Continue');
+  await page.getByText('writes a compose file for it').waitFor();
+  await press('Deploy busybox');
+  assert.equal(await (await fetch(await address.innerText())).text(), 'hello 0\n');
 });

@@ -1,4 +1,4 @@
-const AGAIN = 'push, and deploy again.';
+const AGAIN = 'and deploy the fix.';
 
 /** What a person can do in the page, by the code of a common failure. */
 const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [

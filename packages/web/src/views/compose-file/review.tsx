@@ -1,6 +1,7 @@
 import type { PastedProject } from '@idunn/client';
 import { Fragment, type ReactNode } from 'react';
 import { ClosedPorts } from './closed-ports.tsx';
+import { ProxyNetwork } from './proxy-network.tsx';
 
 /** Shows what Compose has read. `children` is the form that adds the service. */
 export function Review({
@@ -57,6 +58,7 @@ export function Review({
               <li key={grant}>{because}</li>
             ))}
           </ul>
+          <ProxyNetwork grants={neededGrants} />
         </div>
       )}
       <p className="muted">As under Docker, its containers may run as root, so deploy only what you trust.</p>

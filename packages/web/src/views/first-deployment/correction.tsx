@@ -7,6 +7,7 @@ import { Command, Section, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/index.ts';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
+import { ProxyNetwork } from '../compose-file/proxy-network.tsx';
 import { AskedFields, askedFor, VariableFields } from '../new-service/fields.tsx';
 import { variablesIn } from '../new-service/wishes.ts';
 import { serviceLink } from '../service/bits.tsx';
@@ -77,7 +78,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
           {isPasted ? (
             <Link href={serviceLink(target, { tab: 'file' })}>Edit the compose file</Link>
           ) : (
-            'If the app itself is at fault, push a fix. Idunn deploys the newest version. '
+            'If the app itself is at fault, fix it at its source. Idunn deploys the newest version. '
           )}
           {first.commit === null && !isPasted && (
             <Link href={`/new?again=${target}`}>Change how it is built and started</Link>
@@ -99,7 +100,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
 }
 
 /** Only the command line lets a project reach the machine (I11). */
-export function Permission({ first: { target, commit, neededGrants }, onSent }: Omit<Props, 'isPasted'>) {
+export function Permission({ first: { target, commit, neededGrants }, isPasted, onSent }: Props) {
   const grants = neededGrants.flatMap(({ grant }) => ['--grant', grant]);
   return (
     <Section title="It needs your permission" hint="The compose file asks for access to the server.">
@@ -108,10 +109,14 @@ export function Permission({ first: { target, commit, neededGrants }, onSent }: 
           <li key={grant}>{because}</li>
         ))}
       </ul>
+      <ProxyNetwork grants={neededGrants} />
       <p>If you trust the file, run this on your own computer. It also deploys.</p>
       <Command text={commandLine(['up', target, ...(commit === null ? [] : ['--ref', commit]), ...grants])} />
       <div className="row spread">
-        <p className="muted">Or take those lines out of the file.</p>
+        <p className="muted">
+          Or take those lines out of{' '}
+          {isPasted ? <Link href={serviceLink(target, { tab: 'file' })}>the compose file</Link> : 'the file, and push'}.
+        </p>
         <button type="button" onClick={onSent}>
           Check again
         </button>

@@ -67,7 +67,7 @@ function Standing({ target, status, version, onSent }: Props) {
       {first &&
         (stage === 'failed' || stage === 'waiting') &&
         (first.neededGrants.length > 0 ? (
-          <Permission first={first} onSent={onSent} />
+          <Permission first={first} isPasted={status?.hasNoRepository === true} onSent={onSent} />
         ) : (
           <Correction key={transaction} first={first} isPasted={status?.hasNoRepository === true} onSent={onSent} />
         ))}
