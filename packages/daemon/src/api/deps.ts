@@ -96,7 +96,8 @@ export interface OffsiteParts {
   importService(request: ImportServiceRequest, by: Requester): Promise<Outcome<ImportedService>>;
   list(): Promise<Outcome<Offsite>>;
   init(request: OffsiteInitRequest): Promise<Outcome<Offsite>>;
-  backUp(by: Requester, signal: AbortSignal): Promise<Outcome<Offsite>>;
+  /** Without a signal, only the daemon's stop cancels it. */
+  backUp(by: Requester, signal?: AbortSignal): Promise<Outcome<Offsite>>;
 }
 
 export interface SecretParts {

@@ -71,7 +71,7 @@ export function composeOffsite(
       await watch.check();
       return list();
     },
-    async backUp(by, signal) {
+    async backUp(by, signal = uploader.stopped) {
       const now = await fleet.read();
       if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
       const replaced = watch.markers.find(isOfWholeFleet);

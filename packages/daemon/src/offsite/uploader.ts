@@ -78,6 +78,10 @@ export class OffsiteUploader {
     this.#rest();
   }
 
+  get stopped(): AbortSignal {
+    return this.#stop.signal;
+  }
+
   get isWorking(): boolean {
     return this.#working !== null;
   }

@@ -134,7 +134,8 @@ function RecoveryKey({ checked: { request, key, recipient } }: { readonly checke
         <input required type="checkbox" /> I have saved the key
       </label>
       <p className="muted">
-        Idunn uploads all apps with their settings and secrets now, and then daily or on each app’s schedule.
+        Idunn now backs up all apps, and uploads them with their settings and secrets. It repeats that daily, or on each
+        app’s schedule.
       </p>
     </>
   );
