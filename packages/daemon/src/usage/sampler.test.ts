@@ -120,3 +120,9 @@ test('memory that the engine does not count is unknown, and not 0 bytes', () => 
   const trees = [{ activation: 'act-1', pid: 7, cpuMs: 0, memoryBytes: 0 }] as const;
   assert.deepEqual(usedBetween(undefined, { atMs: 0, trees }), {});
 });
+
+test('data that has grown shows within five minutes', async () => {
+  const { sampler, look } = bench();
+  await look({}, 31);
+  assert.equal((await sampler.lastHour('web'))?.dataBytes, 8_192);
+});

@@ -26,7 +26,7 @@ const HURRY_MS = 1_000;
 /** Each service's processes are read once a minute. In a large fleet they take turns. */
 const PROCESSES = { everyMs: 55_000, atOnce: 32 };
 /** A service's data is measured for at most a thousandth of the time. */
-const DATA = { everyMs: 1_800_000, restFactor: 1_000 };
+const DATA = { everyMs: 300_000, restFactor: 1_000 };
 const HOUR_MS = 3_600_000;
 
 export interface MachineMeters {

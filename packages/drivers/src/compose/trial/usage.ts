@@ -2,10 +2,12 @@
 import { pause } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { z } from 'zod';
+import { processesOfContainer } from '../../system/background/priority.ts';
 import { availableMemory, figureOf, kernelFile } from '../../system/memory.ts';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
-import { readJson } from '../run/engine-api.ts';
+import { inspectContainer, readJson } from '../run/engine-api.ts';
+import { usageOfProcesses } from '../watch/process-usage.ts';
 
 /** Probes, health checks and idle servers use less than this share of a core. A migration or a recovery uses more. */
 const IDLE = { share: 0.05, samples: 4 } as const;
@@ -20,7 +22,7 @@ interface ContainerUsage {
   readonly service: string;
   /** Without caches that the kernel can drop. `null` if the engine does not say it. */
   readonly memoryBytes: number | null;
-  /** Since its start; 0 if the engine does not say it. */
+  /** Since its start; 0 if it is not known. */
   readonly cpuMs: number;
 }
 
@@ -34,10 +36,17 @@ async function usageOf(context: ComposeContext, project: string): Promise<readon
     if (!read.ok) return { id, service, memoryBytes: null, cpuMs: 0 };
     // The names differ between the two versions of control groups.
     const { anon, total_rss: own = anon, shmem = 0, total_shmem: shared = shmem } = read.value.memory_stats.stats;
-    const cpuMs = read.value.cpu_stats.cpu_usage.total_usage / 1e6;
+    const cpuMs = read.value.cpu_stats.cpu_usage.total_usage / 1e6 || (await cpuOfProcesses(context, id));
     return { id, service, memoryBytes: own === undefined ? null : own + shared, cpuMs };
   });
   return Promise.all(reads);
+}
+
+async function cpuOfProcesses(context: ComposeContext, id: string): Promise<number> {
+  const found = await inspectContainer(context, id);
+  const pids = found.ok && found.value !== null ? processesOfContainer(id, found.value.pid) : [];
+  // A small program may not have used one tick yet, and 0 would mean unknown.
+  return pids.length === 0 ? 0 : Math.max(1, usageOfProcesses(pids).cpuMs);
 }
 
 /** The bytes that each live service uses now, as far as they are known. */

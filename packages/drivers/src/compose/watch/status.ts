@@ -3,6 +3,7 @@ import type { ProjectStatus } from '@idunn/release';
 import { type Plan, projectOf } from '@idunn/release';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
+import { processesOfContainer } from '../../system/background/priority.ts';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';
@@ -10,6 +11,7 @@ import { type ContainerCircumstances, describeContainers, nameAmong } from './de
 import { readJson, serviceOf } from './engine.ts';
 import { keptFiles } from './kept.ts';
 import { writtenPlaces } from './layer.ts';
+import { usageOfProcesses } from './process-usage.ts';
 import { watcherOf } from './watcher.ts';
 
 const HEALTH_OUTPUT = { characters: 300, redactorMs: 500 };
@@ -86,11 +88,14 @@ export async function projectUsage(context: ComposeContext, target: string): Pro
     running.map(({ Id }) => readJson(context, { method: 'GET', path: `/containers/${Id}/stats`, query }, stats)),
   );
   if (read.some((one) => !one.ok)) return [];
-  return running.flatMap(({ State }, index) => {
+  return running.flatMap(({ Id, State }, index) => {
     const one = read[index];
     if (!one?.ok || one.value === null) return [];
     const { usage = 0, stats: parts = {} } = one.value.memory_stats;
     const memoryBytes = Math.max(0, usage - (parts['total_inactive_file'] ?? parts['inactive_file'] ?? 0));
-    return [{ pid: State.Pid, cpuMs: one.value.cpu_stats.cpu_usage.total_usage / 1e6, memoryBytes }];
+    const cpuMs = one.value.cpu_stats.cpu_usage.total_usage / 1e6;
+    if (cpuMs > 0 && usage > 0) return [{ pid: State.Pid, cpuMs, memoryBytes }];
+    const counted = usageOfProcesses(processesOfContainer(Id, State.Pid));
+    return [{ pid: State.Pid, cpuMs: cpuMs || counted.cpuMs, memoryBytes: memoryBytes || counted.memoryBytes }];
   });
 }

@@ -1,0 +1,19 @@
+// Docker reports 0 for whatever has no cgroup controller. The kernel still accounts for each process.
+import { type TreeUsage, usageOfTree } from '../../runtime/process/usage.ts';
+import { parseStat } from '../../system/linux/proc.ts';
+import { type KernelFiles, kernelFile } from '../../system/memory.ts';
+
+/** Pages that several processes share count once for each. */
+export function usageOfProcesses(
+  pids: readonly number[],
+  read: KernelFiles = kernelFile,
+): Pick<TreeUsage, 'cpuMs' | 'memoryBytes'> {
+  const total = { cpuMs: 0, memoryBytes: 0 };
+  for (const pid of pids) {
+    const stat = parseStat(read(`/proc/${pid}/stat`));
+    const used = stat && usageOfTree({ pid, startTime: stat.startTime, controlGroup: null }, undefined, read);
+    total.cpuMs += used?.cpuMs ?? 0;
+    total.memoryBytes += used?.memoryBytes ?? 0;
+  }
+  return total;
+}
