@@ -29,6 +29,8 @@ export const isOfContainer = ({ activation }: { readonly activation: string }): 
 
 /** What a Compose project's backup lacks although it is exact. */
 export const backupLimits = ({ project }: Pick<BackupAnswer, 'project'>): readonly string[] => [
-  ...(typeof project?.frozenMs === 'number' ? ['As after a power cut, data that was only in memory is missing.'] : []),
+  ...(typeof project?.frozenMs === 'number'
+    ? ['It holds what the app had saved to disk, and nothing that was only in memory.']
+    : []),
   ...(project?.unprotected.length ? [unprotectedText(project.unprotected)] : []),
 ];

@@ -83,7 +83,7 @@ const OPERATIONS: Readonly<Record<string, readonly [string, string, string]>> = 
   rollback: ['Rollback', 'Rolling back to', 'Rolled back to'],
   restart: ['Restart', 'Restarting', 'Restarted'],
   restore: ['Restore', 'Restoring a backup', 'Restored a backup'],
-  down: ['Taking down', 'Taking down', 'Taken down'],
+  down: ['Stop', 'Stopping', 'Stopped'],
   remove: ['Removal', 'Removing', 'Removed'],
   scale: ['Scaling', 'Scaling', 'Scaled'],
   arrive: ['Move', 'Moving here', 'Moved here'],

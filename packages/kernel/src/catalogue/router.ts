@@ -155,7 +155,7 @@ export const routerErrors = entries({
       'Renew it and replace the old pair of files; the router reloads them. With ACME, run idunn certificate list.',
   }),
   'route-without-member': systemRetryable({
-    reason: 'The route has no member that could answer.',
+    reason: 'The service is not running, or is not ready to answer.',
     remedy: 'Run idunn status; idunn up brings the service up.',
   }),
   'backend-unreachable': systemRetryable({

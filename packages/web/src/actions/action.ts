@@ -29,7 +29,7 @@ const LABELS = {
   rollback: 'Roll back',
   restart: 'Restart',
   scale: 'Scale',
-  down: 'Take down',
+  down: 'Stop',
   maintenance: 'Start maintenance',
   'end-maintenance': 'End maintenance',
   cancel: 'Cancel',

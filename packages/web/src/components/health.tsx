@@ -57,8 +57,18 @@ export function Health({ health, word, hasNoCheck }: HealthProps) {
   );
 }
 
+/** By the kind of a running operation that deploys nothing. */
+const AT_WORK: Readonly<Record<string, string>> = {
+  restore: 'restoring',
+  down: 'stopping',
+  remove: 'deleting',
+};
+
 /** In maintenance visitors get status 503, however well the app is. */
-export function ServiceHealth({ status: { health, maintenance, hasNoCheck } }: { readonly status: TargetStatus }) {
+export function ServiceHealth({ status }: { readonly status: TargetStatus }) {
+  const { health, maintenance, hasNoCheck, transaction } = status;
+  const word = health === 'deploying' && transaction && AT_WORK[transaction.kind];
+  if (word) return <Health health={health} word={word} />;
   if (maintenance && health === 'healthy') return <Health health="degraded" word="maintenance" />;
   return <Health health={health} hasNoCheck={hasNoCheck} />;
 }

@@ -155,8 +155,8 @@ export const jobs: PageJobs = async ({ fleet, open, look }) => {
   await entryOf('Rolled back to').getByText('switch passed').waitFor();
   const afterCode = await orders();
   await page.locator('summary', { hasText: 'More' }).click();
-  await page.getByRole('button', { name: 'Take down' }).click();
-  await dialog.getByRole('button', { name: 'Take down' }).click();
+  await page.getByRole('button', { name: 'Stop', exact: true }).click();
+  await dialog.getByRole('button', { name: 'Stop', exact: true }).click();
   const start = page.getByRole('button', { name: 'Start', exact: true });
   await start.waitFor();
   await page.getByRole('button', { name: 'Deploy', exact: true }).click();

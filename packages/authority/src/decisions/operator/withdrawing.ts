@@ -60,7 +60,7 @@ export function whyWithdrawn({ withdrawal, state }: TransactionRecord) {
   if (withdrawal === null || !isBeforeFence(state.phase)) return null;
   const { kind, actor } = withdrawal;
   if (kind === 'expire') return { why: expiredBy(actor, state.phase), outcome: 'expired' } as const;
-  const why = refusal('cancelled-by-operator', `${actor} cancelled it in ${state.phase}.`);
+  const why = refusal('cancelled-by-operator', `${actor} cancelled it.`);
   return { why, outcome: 'cancelled' } as const;
 }
 

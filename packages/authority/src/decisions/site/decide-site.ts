@@ -26,7 +26,7 @@ export function decideSite(tx: TransactionRecord, e: DeployEvidence): Decision |
       return withdrawal === null ? begin(tx, e) : null;
     case 'sealing':
       if (withdrawal !== null) {
-        return abort(state, refusal('cancelled-by-operator', `${withdrawal.actor} cancelled it in sealing.`));
+        return abort(state, refusal('cancelled-by-operator', `${withdrawal.actor} cancelled it.`));
       }
       return isThawed(tx, e) ? persist(state, { clock: 'thaw' }) : orAbort(state, sealSite(tx, e, state));
     case 'flipping':

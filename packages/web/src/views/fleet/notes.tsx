@@ -157,7 +157,7 @@ export function notesOf(status: TargetStatus, first?: string, shownFailure?: str
   const deploy = <ActionButton action={{ kind: 'up', target }} small />;
   if (away) add({ title: 'Not on this machine:', text: away.reason, remedy: away.remedy });
   else if (down && transaction === null) {
-    const title = timed(`Taken down by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
+    const title = timed(`Stopped by ${nameOfActor(down.actor)}`, down.since, down.reason ? ':' : '');
     const start = startOf(status);
     add({ title, text: down.reason, children: start ? <ActionButton action={start} small /> : deploy });
   } else if (status.health === 'never-run' && !first) add({ title: 'Never deployed', children: deploy });

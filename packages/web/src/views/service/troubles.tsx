@@ -93,7 +93,7 @@ export function Troubles({ status, showsFailure }: { readonly status: TargetStat
       {down && (
         <div className="notice">
           <p>
-            <strong>{down.left ? 'Stopped here by the region' : `Taken down by ${nameOfActor(down.actor)}`} </strong>
+            <strong>{down.left ? 'Stopped here by the region' : `Stopped by ${nameOfActor(down.actor)}`} </strong>
             <Ago at={down.since} />
             {down.reason && `: ${down.reason}`}
           </p>

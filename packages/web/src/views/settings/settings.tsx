@@ -65,7 +65,7 @@ export default function Settings({ status, version }: TabProps) {
       {has('repository') && <Repository {...card} />}
       {has('deployOnPush') && <DeployOnPush {...card} />}
       {has('previews') && <PreviewSettings {...card} />}
-      {has('limits') && task?.tone !== 'info' && <UndoNotice {...card} hasFailed={task?.tone === 'bad'} />}
+      {has('limits') && <UndoNotice {...card} task={task} />}
       {has('limits') && (
         <div className="columns">
           <Limits {...card} />

@@ -1,6 +1,9 @@
 // The way back from limits or a health path that did not go live. It starts from what runs, so it survives a reload.
 import type { ServiceSettings } from '@idunn/client';
 import { useEffect, useState } from 'react';
+import type { TaskState } from '../../actions/task.tsx';
+import { Section } from '../../components/form.tsx';
+import { Deployment } from '../timeline/deployment.tsx';
 import {
   type SettingsCardProps,
   type SettingsDialogProps,
@@ -9,11 +12,26 @@ import {
   sendEdit,
 } from './change-dialog.tsx';
 
-export function UndoNotice({ settings, button, hasFailed }: SettingsCardProps & { readonly hasFailed: boolean }) {
+/** While a deployment runs, its steps say what it waits for. */
+export function UndoNotice({
+  settings,
+  status,
+  button,
+  task,
+}: SettingsCardProps & { readonly task: TaskState | undefined }) {
   const { live, limits, healthPath } = settings;
   if (live === null) return null;
   const hasOtherPath = healthPath !== null && healthPath !== live.healthPath;
-  if (!hasFailed && !hasOtherPath && JSON.stringify(limits) === JSON.stringify(live.limits)) return null;
+  if (task?.tone !== 'bad' && !hasOtherPath && JSON.stringify(limits) === JSON.stringify(live.limits)) return null;
+  if (status.transaction !== null) {
+    const { id } = status.transaction;
+    return (
+      <Section title="In progress">
+        <Deployment key={id} id={id} />
+      </Section>
+    );
+  }
+  if (task?.tone === 'info') return null;
   return (
     <div className="notice warn">
       <span>A saved limit or health path is not live. The next deployment uses it.</span>
