@@ -3,4 +3,3 @@ export function contents(): readonly { title: string; entries: readonly { text: 
 export function anchorOf(title: string): string;
 export function linkFault(page: string, href: string): string | null;
 export function copyManual(directory: string): void;
-export function wordCounts(): { readonly users: number; readonly toProduction: number };

@@ -49,34 +49,3 @@ export function copyManual(directory) {
   }
   writeMarkdownRedirects(join(directory, 'docs'));
 }
-
-/** Code blocks and tables count. Generated text, the addresses of links and bare punctuation do not. */
-export function writtenWords(text) {
-  if (/This page\s+is generated/.test(text)) return 0;
-  const written = text
-    .replace(/<!-- bench [^]*?<!-- \/bench.*|^\| incident \| what it is .*\n(?:\|.*\n)*/gm, '')
-    .replace(/\]\([^)]*\)|^ *```.*/gm, '');
-  return written.split(/\s+/).filter((word) => /[\p{L}\p{N}]/u.test(word)).length;
-}
-
-const sum = (counts) => counts.reduce((all, count) => all + count, 0);
-const wordsIn = (...patterns) => sum(globSync(patterns, { cwd: ROOT }).map((page) => writtenWords(read(page))));
-
-export function wordCounts() {
-  const forUsers = {
-    front: wordsIn('README.md', 'CHANGELOG.md', 'docs/*.md'),
-    tutorial: wordsIn('docs/tutorial/*.md'),
-    concepts: wordsIn('docs/concepts/*.md'),
-    guides: wordsIn('docs/guides/*.md'),
-    reference: wordsIn('docs/reference/*.md', 'scripts/meanings/*.md'),
-  };
-  // A reader follows one tutorial: with containers, or without.
-  const longestTutorial = Math.max(...globSync('docs/tutorial/*.md', { cwd: ROOT }).map((page) => wordsIn(page)));
-  return {
-    ...forUsers,
-    users: sum(Object.values(forUsers)),
-    toProduction: wordsIn('README.md', 'docs/guides/{installing,offsite,monitoring}.md') + longestTutorial,
-    contributors: wordsIn('ARCHITECTURE.md', 'docs/contributing/*.md'),
-    besideCode: wordsIn('{packages,examples}/*/README.md', 'packages/*/src/**/README.md'),
-  };
-}
