@@ -263,7 +263,7 @@ export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {
   'the ports that init picks':
-    /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides|page-first))|^packages\/cli\/src\/init\/|^proofs\/page\./,
+    /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides|page-first))|\/cli\/src\/init\/|^proofs\/page\./,
   'the ports of servers': /^tests\/e2e\/(?:compose|add-server|page-app|page-home)\.|^proofs\/(?:stacks|page)\./,
   'the control groups of sandboxed steps': /^packages\/drivers\/src\/build\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,

@@ -1,4 +1,4 @@
 import { test } from 'node:test';
-import { assertJobs } from '../../proofs/lib/page/jobs/as-test.ts';
+import { assertJobs, NO_CHROMIUM } from '../../proofs/lib/page/jobs/as-test.ts';
 
-test('the page corrects a failed first deployment', (t) => assertJobs(t, 'first'));
+test('the page corrects a failed first deployment', { skip: NO_CHROMIUM }, (t) => assertJobs(t, 'first'));

@@ -1,4 +1,4 @@
 import { test } from 'node:test';
-import { assertJobs } from '../../proofs/lib/page/jobs/as-test.ts';
+import { assertJobs, NO_CHROMIUM } from '../../proofs/lib/page/jobs/as-test.ts';
 
-test('the page shows each app, and what the machines use', (t) => assertJobs(t, 'home'));
+test('the page shows each app, and what the machines use', { skip: NO_CHROMIUM }, (t) => assertJobs(t, 'home'));

@@ -1,4 +1,6 @@
 import { test } from 'node:test';
-import { assertJobs } from '../../proofs/lib/page/jobs/as-test.ts';
+import { assertJobs, NO_CHROMIUM } from '../../proofs/lib/page/jobs/as-test.ts';
 
-test('the page changes variables, runs a job, and follows logs', (t) => assertJobs(t, 'settings'));
+test('the page changes variables, runs a job, and follows logs', { skip: NO_CHROMIUM }, (t) =>
+  assertJobs(t, 'settings'),
+);

@@ -20,6 +20,7 @@ const PURE: ReadonlySet<string> = new Set([
   'isBuildOutput',
   'isFailureLog',
   'isObstacle',
+  'isRootUser',
   'isUploadedBackup',
   'outermost',
   'pulledImages',

@@ -160,7 +160,7 @@ async function limitsAndHealth(scene: Scene): Promise<Claim> {
   await submit(page, 'Apply', 'The change is live.');
   const settings = await fleet.client.settings('diary');
   const isLimited = settings.ok && settings.value.live?.limits[0]?.memoryBytes === 300 * 2 ** 20;
-  const wasAsked = (await diary.get())['words'].includes('h');
+  const wasAsked = ((await diary.get())['words'] ?? '').includes('h');
   const keepsPath = await undoesFailure(scene);
   return claim(
     'a limit and a health path go live, and Undo returns to them',
