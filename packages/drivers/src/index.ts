@@ -40,7 +40,7 @@ export * from './traffic/sites/index.ts';
 // Aliases for the names that were released.
 
 // Released under these names.
-export type { CopyContext as CopySite } from '@idunn/kernel/helper';
+export type { CopyContext, CopyContext as CopySite } from '@idunn/kernel/helper';
 export { acmeDirectory } from '@idunn/router';
 export type { ReaderAccount as Account } from './build/git/reader.ts';
 export { isRootUser } from './runtime/containers/image-user.ts';

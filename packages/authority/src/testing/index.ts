@@ -1,5 +1,5 @@
 export { FINISH_MS, graceMs } from '../decisions/handover/route-hold.ts';
-export { eventsOf, LIMIT, must, mustSee } from './answers.ts';
+export { codeOf, eventsOf, LIMIT, must, mustSee } from './answers.ts';
 export { type ChannelHarness, channelPortContract } from './channel-port-contract.ts';
 export { companionPortContract } from './companion-port-contract.ts';
 export { type FreezeHarness, freezePortContract } from './freeze-port-contract.ts';

@@ -1,10 +1,10 @@
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { admitsPrebuilt, type PrebuiltTable } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
+import type { BuildChoices } from '../model/build-choices.ts';
 import type { ArtifactSpec } from '../model/plan.ts';
 import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { AnyPlan } from '../model/site.ts';
-import type { BuildChoices } from '../ports/release-port.ts';
 import { layersArtifact } from './dockerfile.ts';
 import { withPinnedImages } from './pinned-images.ts';
 

@@ -16,9 +16,9 @@ import {
   type RolloutContract,
   type Steward,
 } from '../model/plan.ts';
+import type { ProjectOutline } from '../model/project-outline.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
-import type { ProjectOutline } from '../ports/project-port.ts';
 import { asProjectPlan } from '../project/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';

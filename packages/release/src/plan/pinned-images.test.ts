@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BuildChoices } from '../model/build-choices.ts';
 import type { Plan } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
-import type { BuildChoices } from '../ports/release-port.ts';
 import { codeVersionOfPlan, withPinnedImages, withPinsOf } from './pinned-images.ts';
 
 function planned(served: Plan | null, choices: BuildChoices = {}, { image = 'wiki:1', commit = 'abc' } = {}): Plan {

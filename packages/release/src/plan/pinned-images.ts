@@ -1,7 +1,7 @@
 import { digestJson } from '@idunn/kernel';
+import type { BuildChoices } from '../model/build-choices.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { codeVersionOf, commitOfVersion, markOfVersion, projectOf } from '../model/traits.ts';
-import type { BuildChoices } from '../ports/release-port.ts';
 
 type Project = NonNullable<ReturnType<typeof projectOf>>;
 type Pins = Readonly<Record<string, string>>;

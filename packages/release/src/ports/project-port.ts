@@ -1,6 +1,7 @@
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
-import type { ListenAddress, ProjectContract, ProjectFiles, SecretGrant, StateContract } from '../model/plan.ts';
+import type { ListenAddress, ProjectContract, ProjectFiles, SecretGrant } from '../model/plan.ts';
+import type { ProjectOutline } from '../model/project-outline.ts';
 import type { SourceFacts } from '../model/source-facts.ts';
 import type { StageId } from './source-port.ts';
 
@@ -31,19 +32,6 @@ export interface ProjectOrder extends ProjectFiles {
   readonly secrets: readonly SecretGrant[];
   /** The secrets that get a random value once there is a plan. */
   readonly generated: readonly string[];
-}
-
-/** What a plan holds of a project. */
-export interface ProjectOutline {
-  readonly contract: ProjectContract;
-  readonly state: NonNullable<StateContract['project']>;
-  /** For each of the state's volumes, the anonymous ones that its containers would have without it. */
-  readonly covers: Readonly<Record<string, readonly string[]>>;
-  /** The longest that the containers may take to stop, one after another. */
-  readonly graceMs: number;
-  /** The TCP ports that a project which is still to be taken over has now. */
-  readonly freedPorts?: readonly number[];
-  readonly warnings: readonly string[];
 }
 
 /** The paths of a tree that its stage lacks. */

@@ -2,9 +2,9 @@ import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
 import type { Binding } from '../binding/schema.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import type { BuildChoices } from '../model/build-choices.ts';
 import type { Declaration } from '../model/graph.ts';
 import type { Plan } from '../model/plan.ts';
-import type { PrebuiltArtifact } from '../model/prebuilt.ts';
 import type { SealedRelease } from '../model/sealed-release.ts';
 import type { AnyPlan } from '../model/site.ts';
 import type { TrialChoices } from '../plan/for-trial.ts';
@@ -32,22 +32,6 @@ export interface Planned<P extends AnyPlan = Plan> {
   readonly explicitWaits?: readonly string[];
   /** See `inputWarnings`. Omitted if there are none. */
   readonly warnings?: readonly string[];
-}
-
-/** What a requester chose about the build of one deployment. */
-export interface BuildChoices {
-  /** Reruns cached steps. The value is this request's transaction id. */
-  readonly clearCache?: string;
-  /** For each name of a project's image, the `REPOSITORY@DIGEST` to take. */
-  readonly images?: Readonly<Record<string, string>>;
-  /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` that each service ran on it. */
-  readonly restored?: { readonly version: string; readonly images: Readonly<Record<string, string>> };
-  readonly prebuilt?: readonly PrebuiltArtifact[];
-  readonly promoted?: NonNullable<AnyPlan['promoted']>;
-  /** Pins the newest versions of the tools, also for later plans. */
-  readonly updateTools?: true;
-  /** A Compose project may stop mounting a volume that holds data. */
-  readonly newState?: true;
 }
 
 export interface PlanOrder {

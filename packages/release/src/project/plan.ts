@@ -2,10 +2,10 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { Plan, ProjectContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
+import type { ProjectOutline } from '../model/project-outline.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { confinedProject } from '../plan/preview-build.ts';
 import { projectBuild } from '../plan/project-build.ts';
-import type { ProjectOutline } from '../ports/project-port.ts';
 
 /** For the engine to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;

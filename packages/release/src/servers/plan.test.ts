@@ -7,12 +7,19 @@ import type { PinnedTool } from '../model/plan.ts';
 import { compilePlan } from '../plan/compile.ts';
 import { sourceOf } from '../plan/secrets.ts';
 import { checkServerSecret } from '../plan/server-store.ts';
-import * as documents from '../testing/documents.ts';
+import {
+  binding,
+  docsExample,
+  factsFor,
+  fleetOf,
+  hostFacts,
+  recipe as parsedRecipe,
+  refusalOf,
+  valueOf,
+} from '../testing/documents.ts';
 import { withServerLogins } from './logins.ts';
 import { checkServerUse, whyOtherMajor } from './plan.ts';
 import { serverSource } from './source.ts';
-
-const { binding, docsExample, fleetOf, hostFacts, refusalOf, valueOf } = documents;
 
 const serverText = (server: string, more = '') => `schema = "idunn.binding/v1"
 target = "db"
@@ -27,8 +34,8 @@ const GRANT = 'credential = [{ capability = "db", secret = "password", targets =
 
 function compile(server: string, more = '', uid = 1_000) {
   const own = binding(serverText(server, more));
-  const recipe = documents.recipe(serverSource('db', parseServer(server) ?? assert.fail(server)).recipe);
-  const [fleet, facts] = [fleetOf(own), documents.factsFor(recipe)];
+  const recipe = parsedRecipe(serverSource('db', parseServer(server) ?? assert.fail(server)).recipe);
+  const [fleet, facts] = [fleetOf(own), factsFor(recipe)];
   return compilePlan({ fleet, machine: 'local', binding: own, recipe, facts, hostFacts: hostFacts({ uid }) });
 }
 

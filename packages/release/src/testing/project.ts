@@ -1,4 +1,4 @@
-import type { ProjectOutline } from '../ports/project-port.ts';
+import type { ProjectOutline } from '../model/project-outline.ts';
 
 /** What Compose might read in a project of one built container. */
 export const OUTLINE: ProjectOutline = {

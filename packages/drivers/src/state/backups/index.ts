@@ -1,4 +1,3 @@
-export type { CopyContext } from '@idunn/kernel/helper';
 export { runCopier } from '../copy/run-copier.ts';
 export { CLAIM_FILE, syncDirectory } from '../sqlite-lease/claim-file.ts';
 export { type AssembleRequest, assembleBackup } from './assemble.ts';

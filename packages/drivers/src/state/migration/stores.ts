@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
 import { lstatSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { MigrationGrant } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
@@ -18,6 +16,7 @@ import type { CopyAnswer, RowCounts } from '../copy/copy-orders.ts';
 import { runCopier } from '../copy/run-copier.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
+import { syncRemaining } from '../store/sync-remaining.ts';
 import type { MigrationDeps } from './deps.ts';
 
 /** Why the state is not fenced; `null` if the lease has this epoch, and no holder unless `overlap` allows one. */
@@ -95,19 +94,6 @@ async function whyUnusable(
   const isTree = stores.some(({ kind }) => kind === 'files');
   await syncRemaining(isTree ? ['-f'] : [], files.map((path) => join(root, path)).filter(isThere));
   return null;
-}
-
-/** In a region, Idunn's own connection to a database may remove a side file at any time. */
-export async function syncRemaining(flags: readonly string[], paths: readonly string[]): Promise<void> {
-  try {
-    await promisify(execFile)('sync', [...flags, ...paths], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
-  } catch (error) {
-    // `sync` goes on after a file that it cannot open.
-    const { stderr = '' } = error as { stderr?: string };
-    const isGone = (line: string): boolean =>
-      SIDE_FILES.some((side) => line.endsWith(`${side}': No such file or directory`));
-    if (!stderr.trimEnd().split('\n').every(isGone)) throw error;
-  }
 }
 
 /** Swaps the stores for empty ones, with the same renames as a restore. Returns the reason for a failure, or `null`. */

@@ -7,8 +7,8 @@ import { isThere, OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
 import { giveTo } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import { shiftOwners } from '../../system/user/shift.ts';
-import { syncRemaining } from '../migration/stores.ts';
 import { makeStoreDirectory, type Owner } from '../sqlite-lease/store-file.ts';
+import { syncRemaining } from './sync-remaining.ts';
 
 const DRAFT = `${OWN_FILES}new-store`;
 const turns = new Turns();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codeOf, must } from '@idunn/authority/testing';
 import { systemTimers as timers } from '@idunn/kernel';
 import type { CommandSecret } from '@idunn/release';
-import { codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { readSecret, variablesOf } from './gather.ts';
 import { ADA, storeBench, valuesOf } from './testing/store.ts';
 

@@ -1,11 +1,10 @@
-import { once } from 'node:events';
 import { existsSync, realpathSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import { containerOf, hasOwnNetwork, isLoopback, type LaunchContract, type ProgramLink } from '@idunn/release';
 import { readOwnIfThere } from '../../../system/files.ts';
+import { freePort } from '../../../system/free-port.ts';
 import type { Forward, StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 import type { ProcessFiles } from '../process-files.ts';
@@ -105,10 +104,4 @@ export async function withRelays(
     ...(server && { login: { ...server, socket: socket.value } }),
     forwards: [...standIns, ...forwards],
   });
-}
-
-export async function freePort(): Promise<number> {
-  await using server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  return (server.address() as AddressInfo).port;
 }

@@ -3,10 +3,10 @@ import { linkSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { CREATE_TABLES, READ_ROW } from '../../../state/sqlite-lease/tables.ts';
 import { comesToListen } from '../database-relay/listening.ts';
 import { runAsParent } from './as-parent.ts';
 import { enterContainer } from './in-container.ts';
+import { CREATE_TABLES, READ_ROW } from './lease-sql.ts';
 import { GATE_LINE_LIMIT_BYTES, type GateGrant, type GateOpened, type GateOrders, type GateRefusal } from './orders.ts';
 
 /**

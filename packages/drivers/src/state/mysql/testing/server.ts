@@ -9,7 +9,7 @@ import { must } from '@idunn/authority/testing';
 import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { StateContract } from '@idunn/release';
-import { freePort } from '../../../runtime/process/database-relay/addresses.ts';
+import { freePort } from '../../../system/free-port.ts';
 import { ServerPlaces } from '../../server/temporary.ts';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
 import { withSession } from '../connection.ts';

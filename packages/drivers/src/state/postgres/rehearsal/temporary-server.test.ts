@@ -2,17 +2,22 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createConnection, createServer, type NetConnectOpts, type Server } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { forwardingTo } from '../../../runtime/process/database-relay/pipe.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { connect, inSession } from '../connection.ts';
 import { installedPrograms } from '../programs.ts';
 import { noPostgres, serverDirectory } from '../testing/server.ts';
 import { SUPERUSER } from './template.ts';
 import { TemporaryServers } from './temporary-server.ts';
+
+const forwardingTo = (address: NetConnectOpts): Server =>
+  createServer((client) => {
+    pipeline(client, createConnection(address), client, () => undefined);
+  });
 
 const DAEMON = `import '${import.meta.resolve('pg')}';
   import { TemporaryServers } from '${import.meta.resolve('./temporary-server.ts')}';

@@ -1,0 +1,14 @@
+import type { ProjectContract, StateContract } from './plan.ts';
+
+/** What a plan holds of a project. */
+export interface ProjectOutline {
+  readonly contract: ProjectContract;
+  readonly state: NonNullable<StateContract['project']>;
+  /** For each of the state's volumes, the anonymous ones that its containers would have without it. */
+  readonly covers: Readonly<Record<string, readonly string[]>>;
+  /** The longest that the containers may take to stop, one after another. */
+  readonly graceMs: number;
+  /** The TCP ports that a project which is still to be taken over has now. */
+  readonly freedPorts?: readonly number[];
+  readonly warnings: readonly string[];
+}
