@@ -6,19 +6,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { dockerConfigOf, templateRequestIn } from '@idunn/config';
 import { findBubblewrap } from '@idunn/drivers';
 import { Compose, outlineProject, surveyProject } from '@idunn/drivers/compose';
 import { folderUse } from '@idunn/init';
 import * as kernel from '@idunn/kernel';
-import {
-  createLocalReleaseService,
-  dockerConfigOf,
-  loadFleet,
-  type SourcePort,
-  stagePaths,
-  stagesDirectory,
-  templateRequestIn,
-} from '@idunn/release';
+import { createLocalReleaseService, loadFleet, type SourcePort, stagePaths, stagesDirectory } from '@idunn/release';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 
 const TARGET = 'template';

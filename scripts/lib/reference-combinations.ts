@@ -1,4 +1,4 @@
-import { contradicts, FEATURES, type Feature, PLACES, refusedCell, type TargetPlace } from '@idunn/release';
+import { contradicts, FEATURES, type Feature, PLACES, refusedCell, type TargetPlace } from '@idunn/config';
 import { table } from './reference-keys.ts';
 
 const features = Object.keys(FEATURES) as readonly Feature[];

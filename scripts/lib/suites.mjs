@@ -44,6 +44,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
 const ONE_PROCESS = [
   'authority',
   'client',
+  'config',
   'init',
   'kernel',
   'readiness',

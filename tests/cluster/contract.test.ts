@@ -13,6 +13,7 @@ import {
   routePortContract,
   workloadPortContract,
 } from '@idunn/authority/testing';
+import type { RouteContract, StateContract } from '@idunn/config';
 import {
   Cluster,
   type ClusterContext,
@@ -30,7 +31,6 @@ import {
 } from '@idunn/drivers/kubernetes';
 import { ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { authorityKey, expected, key, signerKey } from '@idunn/readiness/testing';
-import type { RouteContract, StateContract } from '@idunn/release';
 import { eventually } from './lib/admin.ts';
 import { enterCluster } from './lib/enter.ts';
 import { baseImage } from './lib/images.ts';

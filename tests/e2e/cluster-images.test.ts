@@ -3,10 +3,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { ImageProgram, SealedRelease } from '@idunn/config';
 import { openRegistry } from '@idunn/drivers/registry';
 import { ClusterImages } from '@idunn/host';
 import { type Digest, digestBytes, ok, systemTimers } from '@idunn/kernel';
-import { type ImageProgram, type OpenRegistry, releaseDirectory, type SealedRelease } from '@idunn/release';
+import { type OpenRegistry, releaseDirectory } from '@idunn/release';
 import { BASIC, startRegistry } from '../../proofs/lib/registry.ts';
 import { NO_PODMAN, serveImage, startPodman } from './lib/podman.ts';
 

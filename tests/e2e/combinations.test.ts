@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { placesOfAgent } from '@idunn/release';
+import { placesOfAgent } from '@idunn/config';
 import { addAttended } from './lib/attended.ts';
 import { tryCommandCells, tryCommandCellsOn } from './lib/command-cells.ts';
 import { type Fleet, makeFleet } from './lib/fleet.ts';

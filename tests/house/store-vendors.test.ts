@@ -34,8 +34,8 @@ function asking({ files }: Repository): readonly string[] {
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'turns the vendor into traits or a port': [
     'host/stores.ts',
-    'release/plan/features.ts',
-    'release/plan/server-store.ts',
+    'config/plan/features.ts',
+    'config/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
   'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/sql-client.ts'],

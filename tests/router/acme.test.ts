@@ -6,7 +6,7 @@ import { request as tlsRequest } from 'node:https';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { type ConnectionOptions, connect } from 'node:tls';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { acmeFiles, type PendingChallenge } from '@idunn/router';
 import { bodyOf, contractOf, freePort } from '@idunn/router/testing';
 import { EXPIRED, FOR_A, FOR_B } from './lib/certificates.ts';

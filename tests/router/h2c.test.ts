@@ -4,7 +4,7 @@ import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { ask, contractOf, memberAt, wire } from '@idunn/router/testing';
 import { pairIn } from './lib/certificates.ts';
 import { sessionWith } from './lib/http2-client.ts';

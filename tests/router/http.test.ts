@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { Agent } from 'node:http';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, type TestContext, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import type { RouteMetrics } from '@idunn/router';
 import { ask, bodyOf, contractOf, freePort, memberAt, startRawBackend, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';

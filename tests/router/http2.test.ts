@@ -4,7 +4,7 @@ import type { IncomingMessage, RequestListener } from 'node:http';
 import { constants } from 'node:http2';
 import { after, type TestContext, test } from 'node:test';
 import { connect } from 'node:tls';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { contractOf, rejectBeforeEffect, startRawBackend } from '@idunn/router/testing';
 import { pairIn } from './lib/certificates.ts';
 import { askOn, sessionWith } from './lib/http2-client.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { after, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { ask, type BackendHandler, contractOf, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';
 

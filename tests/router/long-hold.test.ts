@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { LONGEST_HOLD_MS, type RouteContract } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import { LONGEST_HOLD_MS, type RouteContract } from '@idunn/release';
 import { ask, type BackendHandler, contractOf, rejectBeforeEffect, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';
 

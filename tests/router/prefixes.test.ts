@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Agent } from 'node:http';
 import { createServer } from 'node:net';
 import { after, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { ask, contractOf, freePort, type TestBackend, textOf } from '@idunn/router/testing';
 import { WebSocket, WebSocketServer } from 'ws';
 import { NO_RELEASE, releasedRouter } from '../e2e/lib/released.ts';

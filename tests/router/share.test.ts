@@ -6,7 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { after, type TestContext, test } from 'node:test';
 import type { RouteMember, ShareOrder } from '@idunn/authority';
 import { mustSee, sharePortContract } from '@idunn/authority/testing';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { ask, type BackendHandler, contractOf, memberAt, rejectBeforeEffect, wire } from '@idunn/router/testing';
 import { NO_RELEASE, releasedRouter } from '../e2e/lib/released.ts';
 import { pairIn } from './lib/certificates.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { after, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { contractOf, freePort, memberAt, wire } from '@idunn/router/testing';
 import { eventually, rig, value } from './lib/rig.ts';
 import { signal } from './lib/signal.ts';

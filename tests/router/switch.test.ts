@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { after, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import type { RouteMetrics } from '@idunn/router';
 import { ask, contractOf, rejectBeforeEffect, startOneAtATime, startRawBackend, wire } from '@idunn/router/testing';
 import { startLoad } from './lib/load.ts';

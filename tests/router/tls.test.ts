@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import type { CertificateState } from '@idunn/authority';
-import type { RouteContract, RouteTls } from '@idunn/release';
+import type { RouteContract, RouteTls } from '@idunn/config';
 import { ask, bodyOf, contractOf, freePort, memberAt, textOf, wire } from '@idunn/router/testing';
 import { WebSocket, WebSocketServer } from 'ws';
 import { EXPIRED, FOR_A, FOR_B, type TestPair } from './lib/certificates.ts';

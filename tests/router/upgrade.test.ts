@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { after, test } from 'node:test';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { contractOf, memberAt, startRawBackend, textOf, wire } from '@idunn/router/testing';
 import { WebSocket, WebSocketServer } from 'ws';
 import { eventually, rig, type Scope, value } from './lib/rig.ts';

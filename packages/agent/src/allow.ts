@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { parseAgentFile, withSetting, withTopLevel } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { quotedPath } from '@idunn/kernel/ownership';
-import { parseAgentFile, withSetting, withTopLevel } from '@idunn/release';
 
 const NEW_FILE = '# What the fleet may do here. agent.example.toml explains the keys.\nschema = "idunn.agent/v1"\n';
 const WORD = /^(?:(targets|powers|places|programs)|grants\.([a-z0-9-]+))=(.+)$/s;

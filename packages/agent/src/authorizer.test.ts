@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { faultsOf, type HostQuestions, type Plan } from '@idunn/config';
 import { linuxSystem } from '@idunn/host';
 import { absent, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
 import { CALLS } from '@idunn/machine/testing';
-import { faultsOf, type HostQuestions, type Plan } from '@idunn/release';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { openHome } from './home.ts';
 

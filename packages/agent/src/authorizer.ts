@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { projectOf, withCommandSecrets } from '@idunn/config';
 import { type Refusal, refusal, unknown } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
-import { type HostPort, projectOf, withCommandSecrets } from '@idunn/release';
+import type { HostPort } from '@idunn/release';
 import { backupPaths, Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfCall } from './powers.ts';

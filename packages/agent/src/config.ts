@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
+import { type AgentFile, parseAgentFile } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AgentFile, parseAgentFile } from '@idunn/release';
 
 /** The current contents of agent.toml. */
 export interface AgentConfig {

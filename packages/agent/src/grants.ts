@@ -1,8 +1,5 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
-import { backupDirectory } from '@idunn/host';
-import { type Refusal, refusal } from '@idunn/kernel';
-import type { CallSubject } from '@idunn/machine';
 import {
   type AgentFile,
   type AgentPower,
@@ -10,7 +7,6 @@ import {
   type Directories,
   featuresOfPlan,
   type HealthContract,
-  hostInterpreters,
   migrationRuns,
   type PlanParts,
   plannedSecrets,
@@ -18,9 +14,12 @@ import {
   type SecretGrant,
   type StateContract,
   sitePaths,
-  toolsDirectory,
   withCommandSecrets,
-} from '@idunn/release';
+} from '@idunn/config';
+import { backupDirectory } from '@idunn/host';
+import { type Refusal, refusal } from '@idunn/kernel';
+import type { CallSubject } from '@idunn/machine';
+import { hostInterpreters, toolsDirectory } from '@idunn/release';
 import { type Allowance, allowOption, listOf, programLabel } from './allow.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfFeature } from './powers.ts';

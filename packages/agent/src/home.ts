@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import type { Directories } from '@idunn/config';
 import type { HostSystem, SystemEnvironment } from '@idunn/host';
 import {
   type Clock,
@@ -13,7 +14,6 @@ import {
   replaceFile,
   type Timers,
 } from '@idunn/kernel';
-import type { Directories } from '@idunn/release';
 import { z } from 'zod';
 import { type AgentConfig, openConfig } from './config.ts';
 

@@ -1,4 +1,4 @@
-import type { AgentPower, Feature } from '@idunn/release';
+import type { AgentPower, Feature } from '@idunn/config';
 
 /** The powers that the agent needs for a feature. */
 const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
+import { faultsOf, renderFaults } from '@idunn/config';
 import { DISMISSED } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { faultsOf, renderFaults } from '@idunn/release';
 import { Command, InvalidArgumentError } from 'commander';
 import { allow } from './allow.ts';
 import { askAgent, attachesSoon } from './control-socket.ts';

@@ -1,9 +1,10 @@
 // Tells the daemon what some services lack here, so that the machine's owner is asked only once.
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { Feature, ServiceNeeds } from '@idunn/config';
 import { ok, ownUser } from '@idunn/kernel';
 import type { AgentSetup } from '@idunn/machine';
-import { accountOf, type Feature, orDiskRefusal, type ServiceNeeds } from '@idunn/release';
+import { accountOf, orDiskRefusal } from '@idunn/release';
 import { Grants, needsEntry } from './grants.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfFeature } from './powers.ts';

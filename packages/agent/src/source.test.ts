@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { SourceFacts } from '@idunn/config';
 import { GIT_STAGE, gitBench, LOCALHOST_CERTIFICATE, smartServer } from '@idunn/drivers/testing';
 import { linuxSystem } from '@idunn/host';
 import { digestBytes, randomIds, systemClock, systemTimers as timers } from '@idunn/kernel';
-import { type SourceFacts, stagePaths, stagesDirectory } from '@idunn/release';
+import { stagePaths, stagesDirectory } from '@idunn/release';
 import { openHome } from './home.ts';
 import { frozenSource } from './source.ts';
 

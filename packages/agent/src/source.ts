@@ -1,7 +1,8 @@
+import { FALLBACK_RECIPE, hostKeyOf, type SourceFacts } from '@idunn/config';
 import type { GitSource, SecretSources } from '@idunn/drivers';
 import { openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { FALLBACK_RECIPE, hostKeyOf, type SourceFacts, type SourcePort } from '@idunn/release';
+import type { SourcePort } from '@idunn/release';
 import type { AgentHome } from './home.ts';
 
 const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;

@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { namedBuild, projectOf } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { type LocalHost, openScrubbed } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import type { TransferPort } from '@idunn/machine';
 import {
   createBuildShelf,
-  namedBuild,
   orDiskRefusal,
   packArchive,
-  projectOf,
   type ReleasePort,
   releaseDirectory,
   stagesDirectory,

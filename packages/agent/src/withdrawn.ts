@@ -1,7 +1,8 @@
 // Some calls about a Compose project carry a second launch. They go on without it if it is not granted.
+
+import { projectOf } from '@idunn/config';
 import type { PortableHost } from '@idunn/host';
 import type { AgentPorts } from '@idunn/machine';
-import { projectOf } from '@idunn/release';
 import { Grants, needsOf } from './grants.ts';
 import type { AgentHome } from './home.ts';
 

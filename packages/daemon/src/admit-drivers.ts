@@ -1,7 +1,7 @@
+import type { AnyPlan } from '@idunn/config';
 import { carrierFor } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import { type DriverUse, usesOf } from './trials.ts';
 import { admittedDossier } from './verify/dossier.ts';

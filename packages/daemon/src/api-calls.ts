@@ -7,24 +7,23 @@ import {
   type TargetStatus,
   type Version,
 } from '@idunn/client';
-import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
-import { ownInstallation } from '@idunn/kernel/helper';
-import { peerOf, sharedRead } from '@idunn/kernel/ownership';
 import {
   type AnyPlan,
   type Binding,
-  builderIdOf,
   explicitWaits,
   type Fleet,
   fleetOn,
   inputWarnings,
   isClusterBinding,
   isStaticPlan,
-  loginOf,
   longestHoldMs,
   runtimeHas,
   withRehearsalTime,
-} from '@idunn/release';
+} from '@idunn/config';
+import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
+import { ownInstallation } from '@idunn/kernel/helper';
+import { peerOf, sharedRead } from '@idunn/kernel/ownership';
+import { builderIdOf, loginOf } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import { historyParts } from './api/history.ts';
 import { subjectsOf } from './api/ids.ts';

@@ -1,6 +1,7 @@
 import type { AuthorizationAnswer, Authorizations, Keys } from '@idunn/client';
+import type { BindingDocument } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, verificationKey } from '@idunn/kernel';
-import type { AcceptedAuthorization, AuthorizationStore, BindingDocument } from '@idunn/release';
+import type { AcceptedAuthorization, AuthorizationStore } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';

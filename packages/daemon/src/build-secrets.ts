@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
+import { type AnyPlan, plannedSecrets, type SecretGrant } from '@idunn/config';
 import { type Outcome, ok, type RecordKind, type RecordStore, refusal, refused, type SigningKey } from '@idunn/kernel';
-import { type AnyPlan, plannedSecrets, type SecretGrant } from '@idunn/release';
 import { z } from 'zod';
 
 const schema = 'idunn.build-secrets/v1';

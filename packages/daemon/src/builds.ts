@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import type { RecordOf } from '@idunn/authority';
 import type { BuildAnswer, ExportedBuild } from '@idunn/client';
+import type { Binding } from '@idunn/config';
 import { type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, keepUpload } from '@idunn/release';
+import { keepUpload } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';

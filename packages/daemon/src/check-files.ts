@@ -3,20 +3,18 @@
 
 import { homedir } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { draftFacts } from '@idunn/host';
-import { systemClock, systemTimers } from '@idunn/kernel';
 import {
-  checkDraft,
   type DirectoryOwner,
-  type DraftAnswer,
   dockerConfigOf,
   type Fleet,
   faultJson,
   faultsOf,
   parseFleet,
-  readFleet,
   resolveDirectories,
-} from '@idunn/release';
+} from '@idunn/config';
+import { draftFacts } from '@idunn/host';
+import { systemClock, systemTimers } from '@idunn/kernel';
+import { checkDraft, type DraftAnswer, readFleet } from '@idunn/release';
 import { z } from 'zod';
 import { MACHINE } from './machine.ts';
 import { machineAccess, readImage } from './registry/images.ts';

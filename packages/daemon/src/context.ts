@@ -2,6 +2,7 @@ import { access, chmod, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { RECORD_KINDS } from '@idunn/authority';
 import { OPERATOR_SOCKET } from '@idunn/client';
+import type { Directories, DirectoryOwner } from '@idunn/config';
 import {
   BOOTSTRAP_KIND,
   createSecretStore,
@@ -26,7 +27,7 @@ import {
 } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
-import { AUTHORIZATION_KIND, type Directories, type DirectoryOwner } from '@idunn/release';
+import { AUTHORIZATION_KIND } from '@idunn/release';
 import type { Logger } from 'pino';
 import { TRIAL_KIND } from './backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from './build-secrets.ts';

@@ -2,6 +2,18 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HomePort } from '@idunn/authority';
 import {
+  type BindingDocument,
+  boundSecrets,
+  buildsInContainers,
+  type Fleet,
+  faultsOf,
+  fleetOn,
+  isFromGit,
+  plannedSecrets,
+  type SecretGrant,
+  serverStoreOf,
+} from '@idunn/config';
+import {
   alsoRefused,
   type BootstrapCorrelator,
   CommitSubjects,
@@ -20,24 +32,14 @@ import { bindProvider, MAX_ANCHOR_KEYS } from '@idunn/readiness';
 import {
   type AuthorizationStore,
   accessTo,
-  type BindingDocument,
   type BuildShelf,
-  boundSecrets,
-  buildsInContainers,
   createAuthorizationStore,
   createBuildShelf,
-  type Fleet,
-  faultsOf,
-  fleetOn,
   foldersInRoots,
-  isFromGit,
   onlyService,
   type PackageSource,
-  plannedSecrets,
   type ReleaseMover,
   type ReleaseService,
-  type SecretGrant,
-  serverStoreOf,
   stagesDirectory,
 } from '@idunn/release';
 import { admitDrivers } from './admit-drivers.ts';

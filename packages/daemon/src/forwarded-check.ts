@@ -1,5 +1,5 @@
 import type { DoctorCheck } from '@idunn/client';
-import type { Fleet } from '@idunn/release';
+import type { Fleet } from '@idunn/config';
 
 /** Checks who can spoof the forwarded headers that a service receives. */
 export function forwardedCheck({ bindings, clusters }: Fleet): DoctorCheck {

@@ -1,6 +1,6 @@
 import { createHmac, randomInt } from 'node:crypto';
+import { type GeneratedForm, generatedFormOf, type SecretGrant } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type GeneratedForm, generatedFormOf, type SecretGrant } from '@idunn/release';
 import type { DaemonContext } from './context.ts';
 import { admittedSecrets } from './replicas.ts';
 import { settingOf } from './variables/settings.ts';

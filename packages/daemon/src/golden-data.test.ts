@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import type { Plan } from '@idunn/config';
 import { createBackupDriver, createSqliteLease } from '@idunn/drivers';
 import {
   catalogSchema,
@@ -25,7 +26,7 @@ import {
 import { unpackArchive } from '@idunn/host';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
-import { auditInThread, createLocalReleaseService, type Plan, releaseDirectory } from '@idunn/release';
+import { auditInThread, createLocalReleaseService, releaseDirectory } from '@idunn/release';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
 import { decrypted } from './offsite/age.ts';
 import { listRecords, readServicePlan } from './records.ts';

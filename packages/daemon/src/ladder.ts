@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { LadderAnswer } from '@idunn/client';
+import type { DirectoryOwner, Fleet } from '@idunn/config';
 import { type Clock, isCode, type Json, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
-import type { DirectoryOwner, Fleet } from '@idunn/release';
 import { ladderAnswer, problem } from '@idunn/schemas';
 
 /** Timeout for the command that observes the environments. */

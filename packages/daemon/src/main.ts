@@ -3,6 +3,7 @@ import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { FLEET_ENDED_STATUS } from '@idunn/client';
+import { faultsOf, renderFaults } from '@idunn/config';
 import {
   type Outcome,
   ok,
@@ -17,7 +18,6 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import { isCollectedHandle } from '@idunn/kernel/helper';
-import { faultsOf, renderFaults } from '@idunn/release';
 import { problemOf } from './api/answer.ts';
 import { compose } from './compose.ts';
 import { type DaemonHost, openDaemonContext } from './context.ts';

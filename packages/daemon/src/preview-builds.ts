@@ -1,5 +1,5 @@
+import { type AnyPlan, projectOf } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, projectOf } from '@idunn/release';
 
 /** The refusal to export, push or promote the build of a plan. `null` except for a preview or a project. */
 export function refusedToLeave(plan: AnyPlan | undefined): Outcome<never> | null {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Fleet } from '@idunn/release';
+import type { Fleet } from '@idunn/config';
 import { MACHINE } from './machine.ts';
 import { productionChecks } from './production-checks.ts';
 

@@ -1,6 +1,6 @@
 // The lines of `doctor` on what a server in production should have. They are never `bad`: a trial needs none of it.
 import type { DoctorCheck } from '@idunn/client';
-import { type Fleet, isStaticBinding } from '@idunn/release';
+import { type Fleet, isStaticBinding } from '@idunn/config';
 import { backupSettings, scheduledSettings } from './backups/settings.ts';
 import { isCovered } from './offsite/settings.ts';
 

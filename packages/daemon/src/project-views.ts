@@ -1,8 +1,8 @@
 // What status, doctor and the sampler learn about the containers of a Compose project.
 import type { TargetView } from '@idunn/authority';
 import type { DeepReadonly, ProjectStatus, TargetStatus } from '@idunn/client';
+import { projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
-import { projectOf } from '@idunn/release';
 import type { RecordReader } from './records.ts';
 import { admittedOf, servedLast } from './verify/dossier.ts';
 

@@ -1,6 +1,6 @@
+import { type Binding, PUSHED_ORIGIN } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, PUSHED_ORIGIN } from '@idunn/release';
 import type { PushParts } from './api/push-routes.ts';
 import type { DaemonContext } from './context.ts';
 import { admitBindings } from './fleet/admit-bindings.ts';

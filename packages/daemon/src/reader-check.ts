@@ -1,8 +1,7 @@
 import type { DoctorCheck } from '@idunn/client';
+import { type Fleet, isFromGit } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Fleet } from '@idunn/release';
-import { isFromGit } from '@idunn/release';
 import type { DaemonHost } from './context.ts';
 
 /** Timeout for reading origins, in case a disk hangs. */

@@ -1,6 +1,6 @@
 import { type DataRecords, type KindName, keyOf, type RecordOf, recordsOf } from '@idunn/authority';
+import { type AnyPlan, isStaticPlan, type Plan, type StaticPlan } from '@idunn/config';
 import type { RecordStore } from '@idunn/kernel';
-import { type AnyPlan, isStaticPlan, type Plan, type StaticPlan } from '@idunn/release';
 
 export type RecordReader = Pick<RecordStore, 'get' | 'getCached' | 'list'>;
 

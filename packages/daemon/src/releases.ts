@@ -15,8 +15,8 @@ import {
   whyStateMovedOn,
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
+import { IMAGE_ORIGIN, isStaticPlan, type Plan, planChanges } from '@idunn/config';
 import { absent, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { IMAGE_ORIGIN, isStaticPlan, type Plan, planChanges } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import type { Drivers } from './drivers.ts';

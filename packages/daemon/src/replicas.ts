@@ -1,5 +1,5 @@
 import { replicaName, type TargetRecord } from '@idunn/authority';
-import { plannedSecrets, type SecretGrant } from '@idunn/release';
+import { plannedSecrets, type SecretGrant } from '@idunn/config';
 import { type RecordReader, readRecord, readServicePlan } from './records.ts';
 
 /** The records of the further replicas that a target has. */

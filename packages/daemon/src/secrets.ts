@@ -1,7 +1,4 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
-import type { SecretChange } from '@idunn/drivers';
-import { isWildcardName } from '@idunn/drivers';
-import { ok, refusal, refused } from '@idunn/kernel';
 import {
   boundSecrets,
   pinnedRef,
@@ -9,7 +6,10 @@ import {
   type SecretGrant,
   serverStoreOf,
   withCommandSecrets,
-} from '@idunn/release';
+} from '@idunn/config';
+import type { SecretChange } from '@idunn/drivers';
+import { isWildcardName } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
 import type { SecretParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { WEBHOOK_SECRET } from './forge/forge.ts';

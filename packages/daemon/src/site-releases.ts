@@ -11,8 +11,8 @@ import {
   whyNotPermitted,
 } from '@idunn/authority';
 import type { DeepReadonly, Releases } from '@idunn/client';
+import { planChanges, type StaticPlan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { planChanges, type StaticPlan } from '@idunn/release';
 import type { Drivers } from './drivers.ts';
 import { asRefused, notAttached } from './machines/refusals.ts';
 import { type RecordReader, readPlans, readRecord, readStaticPlan } from './records.ts';

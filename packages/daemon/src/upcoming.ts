@@ -1,5 +1,5 @@
 import type { PlanAnswer } from '@idunn/client';
-import { nextTime, type Schedule } from '@idunn/release';
+import { nextTime, type Schedule } from '@idunn/config';
 
 const TIMES_SHOWN = 3;
 

@@ -1,7 +1,7 @@
 import { howToKeep, refusedWrite } from '@idunn/client/words';
+import { projectOf } from '@idunn/config';
 import type { Host, LocalHost } from '@idunn/host';
 import { type Timers, within } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import type { ApiParts } from './api/deps.ts';
 import type { ReadTarget } from './api/status.ts';
 import type { DaemonContext } from './context.ts';

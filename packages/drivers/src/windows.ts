@@ -1,4 +1,4 @@
-export { runsOnWindows } from '@idunn/release';
+export { runsOnWindows } from '@idunn/config';
 export { createWindowsRunner } from './build/runner/windows.ts';
 export { createWindowsDriver } from './runtime/windows/driver.ts';
 export { findWindowsProgram } from './runtime/windows/find-program.ts';

@@ -1,4 +1,5 @@
 import type { MachinePorts, MigrationPort, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { Plan, RouteContract, StateContract } from '@idunn/config';
 import type {
   AttendantDriver,
   BackupTrialRunner,
@@ -13,7 +14,7 @@ import type {
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { HostPort, Plan, ReleaseService, RouteContract, StateContract, ToolProvider } from '@idunn/release';
+import type { HostPort, ReleaseService, ToolProvider } from '@idunn/release';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';

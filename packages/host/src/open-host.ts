@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { attendantBuild, attendantProgram } from '@idunn/attendant';
+import { inLocalContainer } from '@idunn/config';
 import {
   attendWatched,
   connectPrograms,
@@ -16,7 +17,6 @@ import {
 import { ok } from '@idunn/kernel';
 import {
   createDigestMemo,
-  inLocalContainer,
   type LocalReleaseOptions,
   releaseDirectory,
   stagesDirectory,

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { compilePlan, parseFleet, planDigest, sealedArtifact } from '@idunn/config';
+import { binding, factsFor, fleetOf, hostFacts, recipe, valueOf } from '@idunn/config/testing';
 import {
   canonicalJson,
   digestBytes,
@@ -9,13 +11,9 @@ import {
   signedBy,
   signingKeyFromSeed,
 } from '@idunn/kernel';
-import { parseFleet } from './fleet/parse.ts';
-import { compilePlan, planDigest } from './plan/compile.ts';
-import { sealedArtifact } from './seal/artifact.ts';
 import { signedProvenance } from './seal/provenance.ts';
 import { readReleaseRecord } from './seal/record.ts';
 import { sealRelease } from './seal/seal.ts';
-import { binding, factsFor, fleetOf, hostFacts, recipe, valueOf } from './testing/documents.ts';
 
 /** Golden files are never edited: what was written once is read for ever, and its digests name releases that exist. */
 const golden = (name: string): string => readFileSync(new URL(`./golden/${name}`, import.meta.url), 'utf8');

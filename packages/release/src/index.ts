@@ -26,24 +26,6 @@ export {
   type Authorized,
   createAuthorizationStore,
 } from './authorization/store.ts';
-export {
-  type WrittenVariable,
-  withoutTable,
-  withSetting,
-  withTopLevel,
-  withVariable,
-  withWorkloadText,
-} from './binding/edit-environment.ts';
-export { type BoundVariable, givenVariables, isAlwaysGiven, slotsOfVariable } from './binding/environment.ts';
-export { forgeOf } from './binding/forge.ts';
-export { isFromGit } from './binding/generated.ts';
-export { addressOf } from './binding/graph.ts';
-export { isClusterBinding, machineOfFiles, placedIn } from './binding/in-cluster.ts';
-export { type BindingDocument, parseBinding } from './binding/parse.ts';
-export { PREBUILT_LIMIT_BYTES } from './binding/prebuilt.ts';
-export type { PreviewSettings } from './binding/previews.ts';
-export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
-export { isStaticBinding } from './binding/static.ts';
 export { packArchive } from './carry/archive.ts';
 export {
   type BuildShelf,
@@ -57,57 +39,10 @@ export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { packExport, takeArrivedExport, withArrivedRelease } from './carry/transfer.ts';
 export { createCompiledCache } from './compiled/cache.ts';
-export {
-  type ConfigFault,
-  type ConfigLocation,
-  faultJson,
-  faultsOf,
-  refusedFaults,
-  renderFaults,
-  withoutPasswordHash,
-} from './configuration/fault.ts';
 export { createContractChecker } from './contracts/checker.ts';
 export { type ContractChange, contractChanges, pairOf } from './contracts/documents.ts';
 export { createWorkbench } from './contracts/workbench.ts';
-export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
-export type { BucketAccess } from './fleet/bucket.ts';
-export { type ClusterSettings, hasCertificateIssuer } from './fleet/clusters.ts';
-export { type Directories, type DirectoryOwner, resolveDirectories } from './fleet/directories.ts';
-export { type AcmeAuthority, bindTogether, type Fleet, fleetOn, fleetWith, routeName } from './fleet/fleet.ts';
-export { type MachinesSettings, machineName } from './fleet/machines.ts';
-export { isNginxPath, NGINX_DEFAULTS, type NginxSettings } from './fleet/nginx.ts';
-export { type NomadSettings, nomadSettingsOf } from './fleet/nomad.ts';
-export { type OffsiteSettings, offsiteSettings } from './fleet/offsite.ts';
-export type { PageSettings } from './fleet/page.ts';
-export { type FleetDocument, parseFleet } from './fleet/parse.ts';
-export { readersOf } from './fleet/readers.ts';
-export { REGION_PORT, type RegionEnd, type RegionSettings, regionAddress, regionSettings } from './fleet/region.ts';
-export type { RegistrySettings } from './fleet/registry.ts';
-export { dockerConfigOf } from './fleet/registry.ts';
-export type { NotifierFile } from './fleet/schema.ts';
-export type { TenantSocket } from './fleet/tenants.ts';
 export { type ImageFacts, imageFactsOf } from './generated/image-facts.ts';
-export type { BuildChoices } from './model/build-choices.ts';
-export { companionLaunch, joinedNames, longestSettleMs } from './model/companion.ts';
-export type * from './model/drivers.ts';
-export { containerOf, PROTECTIONS } from './model/drivers.ts';
-export type * from './model/graph.ts';
-export { hasOwnNetwork, isLoopback, nodeOf, reachedAt } from './model/graph.ts';
-export { loginVariables } from './model/login.ts';
-export type * from './model/migration.ts';
-export { migrationRuns } from './model/migration.ts';
-export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
-export { type PackageContract, pinnedRef } from './model/package.ts';
-export type * from './model/plan.ts';
-export { packagedOf, startKindOf } from './model/plan.ts';
-export type * from './model/prebuilt.ts';
-export { PROJECT_ARTIFACTS, PROJECT_STORE, projectImagesDirectory } from './model/project.ts';
-export type { ProjectOutline } from './model/project-outline.ts';
-export type * from './model/sealed-release.ts';
-export type * from './model/site.ts';
-export { isStaticPlan, sitePaths } from './model/site.ts';
-export type * from './model/source-facts.ts';
-export * from './model/traits.ts';
 export { wrongArchitecture } from './package/architecture.ts';
 export { heldPackage, type PackageDocuments } from './package/held.ts';
 export {
@@ -119,45 +54,8 @@ export {
   PACKAGE_LIMITS,
 } from './package/manifest.ts';
 export { packRelease } from './package/pack.ts';
-export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './package/reference.ts';
 export type { OpenedPackage, PackageSource } from './package/source.ts';
 export { pushPackage, type TransferProgress } from './package/transfer.ts';
-export { awaitsCarriedBuild, namedBuild, whyIncomplete } from './plan/choices.ts';
-export { compileAnyPlan, compilePlan, type PlanInputs, planDigest } from './plan/compile.ts';
-export { type PlanChange, planChanges } from './plan/difference.ts';
-export { isBuiltImage, layersArtifact } from './plan/dockerfile.ts';
-export { driverNamesOf, routeDriverOf } from './plan/driver-names.ts';
-export { errorPagesIn } from './plan/error-pages.ts';
-export {
-  addressName,
-  type Bar,
-  type HostFacts,
-  type HostQuestions,
-  hostQuestions,
-  type Lineage,
-} from './plan/host-facts.ts';
-export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
-export { codeVersionOfPlan } from './plan/pinned-images.ts';
-export { isPublicRegistry } from './plan/preview-build.ts';
-export { compileRoute } from './plan/route.ts';
-export { boundSecrets, plannedSecrets, registryLogin, sourceOf, withCommandSecrets } from './plan/secrets.ts';
-export { boundPostgres, boundServerState, carriesLogin } from './plan/server-store.ts';
-export { needsOfBinding, type ServiceNeeds } from './plan/service-needs.ts';
-export {
-  explicitWaits,
-  holdMsFor,
-  holdRequestsFor,
-  LONG_HOLD_MS,
-  LONGEST_HOLD_MS,
-  longestHoldMs,
-  type MovableRoute,
-  replayStartMs,
-  withMoveHold,
-  withRehearsalTime,
-} from './plan/waits.ts';
-export { namesPath, wayToState } from './plan/way-to-state.ts';
-export * from './policy/policy.ts';
-export { type ShareKind, shareOf } from './policy/share.ts';
 export type * from './ports/contract-port.ts';
 export type * from './ports/host-port.ts';
 export type * from './ports/image-port.ts';
@@ -170,22 +68,8 @@ export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
 export type { ProvidedTools, ToolOrder, ToolProvider } from './ports/tool-port.ts';
 export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
-export {
-  addressValue,
-  addressVariableOf,
-  type GeneratedForm,
-  generatedFormOf,
-  type TemplateRequest,
-  templateRequestIn,
-} from './project/coolify-variables.ts';
 export { projectOrder } from './project/order.ts';
 export { hostsOverlap, usedAddresses } from './project/ports.ts';
-export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
-export type { Recipe } from './recipe/schema.ts';
-export { IMAGE_LAYERS } from './recipe/schema.ts';
-export type { RootFolders } from './roots/folders.ts';
-export { resolveTime } from './schedule/due-time.ts';
-export { dailySchedule, dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export {
   type BuildObservations,
   builderIdOf,
@@ -195,7 +79,6 @@ export {
 } from './seal/provenance.ts';
 export { readReleaseRecord, sealedReleaseSchema } from './seal/record.ts';
 export { buildDigest, isIntactRecord, releaseDigest, sealedProgram, sealRelease } from './seal/seal.ts';
-export { withServerLogins } from './servers/logins.ts';
 export { buildDirectories } from './service/build-directories.ts';
 export { checkDraft, type DraftAnswer, type DraftFile } from './service/draft.ts';
 export type { InstalledTarget } from './service/installed-target.ts';
@@ -213,25 +96,12 @@ export { createReleaseService, onlyService } from './service/service.ts';
 export { createLanes, orDiskRefusal } from './service/work.ts';
 export { accessTo, type OriginAccess, TOKEN_USER } from './source/access.ts';
 export { staysInside } from './source/links.ts';
-export {
-  FALLBACK_RECIPE,
-  GENERATED_RECIPE,
-  hostKeyOf,
-  IMAGE_ORIGIN,
-  isSameServer,
-  PUSHED_ORIGIN,
-  PUSHED_REF,
-  parseOrigin,
-  type SshOrigin,
-} from './source/origin.ts';
 export { sourceRequest } from './source/selection.ts';
 export { type StagePaths, stageId, stagePaths, targetOf } from './source/stage-paths.ts';
-export { foldedName, unsafePath } from './source/tree-path.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';
 export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';
 export { createTrustJudge } from './trust/installed.ts';
 export { judgePackage } from './trust/judge.ts';
-export type { TrustPolicy } from './trust/schema.ts';
 
 // Aliases that keep previously released names working.
 
@@ -241,37 +111,263 @@ export {
   type AuthorizationStore as AuthorizationBook,
   createAuthorizationStore as createAuthorizationBook,
 } from './authorization/store.ts';
-export { serverHostOf } from './binding/server-host.ts';
-export { type RefusedCell, refusedCell } from './combinations/cells.ts';
-export { contradicts } from './combinations/contradictions.ts';
-export { FEATURES, type Feature } from './combinations/features.ts';
+export { whyNotReplanned } from './compatibility/replan.ts';
+export { loadUntar } from './prebuilt/files.ts';
+export type { DraftFile as Draft } from './service/draft.ts';
+export { openMirrors } from './tools/mirrors.ts';
+export { toolsDirectory } from './tools/store.ts';
+
+// Released from here, before these names moved to `@idunn/config`.
+
 export {
+  type AcmeAuthority,
+  type AgentFile,
+  type AgentPower,
+  type AnyPlan,
+  type ArtifactFile,
+  type ArtifactSpec,
+  type AttendedHealth,
+  addressName,
+  addressOf,
+  awaitsCarriedBuild,
+  type Bar,
+  type Binding,
+  type BindingDocument,
+  type BoundVariable,
+  type BroughtArtifact,
+  type BubblewrapGrant,
+  type BucketAccess,
+  type BuildChoices,
+  boundPostgres,
+  boundSecrets,
+  buildsInContainers,
+  type ClusterSettings,
+  type CommandSecret,
+  type Companion,
+  type CompiledFile,
+  type ConfigFault,
+  type ConfigFault as Fault,
+  type ConfigLocation,
+  type ConfigLocation as Place,
+  type ConfinedGrant,
+  type ContainerContract,
+  type ContainerGrant,
+  type ContinuityContract,
+  carriesLogin,
+  companionLaunch,
+  compileAnyPlan,
+  compilePlan,
+  compileRoute,
+  contradicts,
+  DEFAULT_COPY_LIMIT_BYTES,
+  type DEPENDENCY_KINDS,
+  type Declaration,
+  type Directories,
+  type DirectoryOwner,
+  type DirectoryOwner as Account,
+  type DockerfileBuild,
+  type DockerfileGrant,
+  driverNamesOf,
+  dueTime,
+  type EmbeddedHealth,
+  type ExternalProbe,
+  errorPagesIn,
+  explicitWaits,
+  FALLBACK_RECIPE,
+  FEATURES,
+  type Feature,
+  type FileSecret,
+  type Fleet,
+  type FleetDocument,
+  type FrozenAuthorization,
+  faultsOf,
+  featuresOfPlan,
+  type fixedAt,
+  fleetOn,
+  foldedName,
+  type Gitlink,
+  type GraphContract,
+  type HaproxyContract,
+  type HaproxySettings,
+  type HealthContract,
+  type HostFacts,
+  type HostInterpreter,
+  type HostNativeGrant,
+  type HostQuestions,
+  haproxyOf,
+  hasCertificateIssuer,
+  hasDynamicUser,
+  hasOwnUser,
+  holdMsFor,
+  holdRequestsFor,
+  hostKeyOf,
+  hostQuestions,
+  type ImageProgram,
+  inLocalContainer,
+  isAlwaysGiven,
+  isClusterBinding,
+  isLoopback,
+  isNginxPath,
+  isSameServer,
+  isStaticBinding,
+  isStaticPlan,
+  joinedNames,
+  type KubernetesContract,
+  type LaunchContract,
+  type LaunchPart,
+  type LaunchProgram,
+  type LaunchValue,
+  type Lineage,
+  type ListenAddress,
+  LONG_HOLD_MS,
+  LONGEST_HOLD_MS,
+  type LongList,
+  loginVariables,
+  longestHoldMs,
+  longestSettleMs,
+  type MachineManager,
+  type MachinesSettings,
+  type ManagerContract,
+  type MovableRoute,
+  machineName,
+  machineOfFiles,
+  migrationRuns,
+  type NamedGroup,
+  type NamedPolicy,
+  type NamedUser,
+  type NetworkProfile,
+  NGINX_DEFAULTS,
+  type NginxContract,
+  type NginxSettings,
+  type NomadContract,
+  type NomadSettings,
+  type NotifierFile,
+  namesPath,
+  nextTime,
+  nodeOf,
+  nomadSettingsOf,
+  type ObjectFormat,
+  type OffsiteSettings,
+  type OpenDependency,
+  type OWN_NODE,
+  offsiteSettings,
+  type PackageContract,
+  type PageSettings,
+  type PassRules,
+  type PhaseDeadlines,
+  type PinnedInput,
   PLACES,
+  type Plan,
+  type PlanChange,
+  type PlanInputs,
+  type PlannedCapability,
+  type PlannedCapability as Capability,
+  type PlannedContract,
+  type PlannedDependency,
+  type PlannedJob,
+  type PlannedMigration,
+  type PlannedStep,
+  type PlannedStep as Step,
+  type PlanParts,
+  type Policy,
+  type PolicyDocument,
+  type PostgresStore,
+  PREBUILT_LIMIT_BYTES,
+  PROTECTIONS,
+  type PrebuiltArtifact,
+  type PrebuiltContract,
+  type Probe,
+  type Protection,
+  type ProxyContract,
+  PUSHED_ORIGIN,
+  PUSHED_REF,
+  packagedOf,
+  parseAgentFile,
+  parseBinding,
+  parseFleet,
+  parseOrigin,
+  parsePackageName,
+  parsePolicy,
+  parseRecipe,
+  pinnedRef,
   placesOfAgent,
   placesOfBinding,
   placesOfDrivers,
   placesOfPlan,
+  planChanges,
+  planDigest,
+  type plannedPrograms,
+  plannedSecrets,
+  podContractOf,
+  type programsOf,
+  REGION_PORT,
+  REPLICA_LIMIT,
+  REPOSITORY_FORM,
+  type Recipe,
+  type RecipeDocument,
+  type RefusedCell,
+  type RegionContract,
+  type RegionEnd,
+  type RegionSettings,
+  type RegistrySettings,
+  type RehearsalContract,
+  type ResourceLimits,
+  type RolloutContract,
+  type RolloutPolicy,
+  type RouteContract,
+  type RouteLimits,
+  type RouteTls,
+  type RunnerGrant,
+  reachedAt,
+  readersOf,
+  refusedCell,
+  refusedFaults,
+  regionAddress,
+  regionSettings,
+  renderFaults,
+  resolveDirectories,
+  resolveTime,
+  routeDriverOf,
+  routeName,
+  runsOnWindows,
+  runtimeHas,
+  type Schedule,
+  type SealedArtifact,
+  type SealedInterpreter,
+  type SealedRelease,
+  type SecretGrant,
+  type ShareKind,
+  type SiteContract,
+  type SiteHeaders,
+  type SourceFacts,
+  type SshOrigin,
+  type StartKind,
+  type StateContract,
+  type StateStore,
+  type StaticPlan,
+  type StepCaching,
+  type StepLimits,
+  type Steward,
+  type StoredSecret,
+  type SystemdContract,
+  type SystemdSettings,
+  shareOf,
+  sitePaths,
+  slotsOfVariable,
+  startKindOf,
   type TargetPlace,
-} from './combinations/places.ts';
-export { runtimeHas } from './combinations/runtimes.ts';
-export { behaviourChanges } from './compatibility/changes.ts';
-export { whyNotReplanned } from './compatibility/replan.ts';
-export { inputWarnings } from './compatibility/warnings.ts';
-export type { ConfigFault as Fault, ConfigLocation as Place } from './configuration/fault.ts';
-export type { DirectoryOwner as Account } from './fleet/directories.ts';
-export { type HaproxySettings, haproxyOf } from './fleet/haproxy.ts';
-export type { PlannedCapability as Capability, PlannedStep as Step } from './model/plan.ts';
-export { differsOnlyInDomains, HOST_VARIABLES } from './plan/domains.ts';
-export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
-export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
-export { differsOnlyInOverlap, lacksSharedWriters, writersOfFiles } from './plan/shared-writers.ts';
-export { sitePlaces } from './plan/site-places.ts';
-export { runsOnWindows } from './plan/windows.ts';
-export { loadUntar } from './prebuilt/files.ts';
-export { clientCommand } from './project/database-clients.ts';
-export { type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
-export { canServeInternal } from './proxies/check.ts';
-export { SERVER_LOGIN } from './servers/programs.ts';
-export type { DraftFile as Draft } from './service/draft.ts';
-export { openMirrors } from './tools/mirrors.ts';
-export { toolsDirectory } from './tools/store.ts';
+  type TenantSocket,
+  type TransitionContract,
+  type TrustPolicy,
+  unsafePath,
+  type WorkloadIdentity,
+  type WritablePaths,
+  type WrittenVariable,
+  wayToState,
+  whyIncomplete,
+  whyNotReplicated,
+  withCommandSecrets,
+  withMoveHold,
+  withRehearsalTime,
+  withVariable,
+} from '@idunn/config';

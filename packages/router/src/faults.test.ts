@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { after, test } from 'node:test';
+import type { RouteContract } from '@idunn/config';
 import { systemClock, systemTimers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LIMITS } from './limits.ts';
 import { HttpListener } from './proxy/http-listener.ts';
 import { Names } from './proxy/names.ts';

@@ -1,5 +1,5 @@
+import type { RouteContract } from '@idunn/config';
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { clashes, placesOf } from './model/place.ts';
 import { Listeners } from './proxy/listeners.ts';
 import type { LiveRoute, RouteSurroundings } from './proxy/route.ts';

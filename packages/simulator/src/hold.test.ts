@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RoutePort } from '@idunn/authority';
+import { LONG_HOLD_MS } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import { LONG_HOLD_MS } from '@idunn/release';
 import { run } from './run.ts';
 import { ALONE, GATED, twoDeploys } from './scenario.ts';
 import { sweep } from './sweep.ts';

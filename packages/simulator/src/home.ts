@@ -1,6 +1,6 @@
 import type { EngineApi, HomePort, HomeStanding, MovesApi, ServiceRelations } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { storesOf } from './ports/lease.ts';
 import type { Life } from './ports/life.ts';
 import type { Behaviour } from './world/behaviour.ts';

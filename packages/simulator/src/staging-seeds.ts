@@ -1,4 +1,4 @@
-import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutPolicy } from '@idunn/config';
 import type { RolloutVerb, Scenario } from './scenario.ts';
 import { dice } from './seed.ts';
 import { refOf } from './world/sources.ts';

@@ -1,4 +1,4 @@
-import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutPolicy } from '@idunn/config';
 import { CALM, type Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';
 

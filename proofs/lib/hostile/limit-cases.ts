@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PlannedStep, StepLimits } from '@idunn/release';
+import type { PlannedStep, StepLimits } from '@idunn/config';
 import { type ContainerSteps, type StepRun, UNLIMITED } from '../../../tests/e2e/lib/container-steps.ts';
 import type { HostileCase } from './case.ts';
 

@@ -3,6 +3,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { planDigest, type SealedRelease } from '@idunn/config';
 import { createBubblewrapRunner, createGitSource, createHostRunner, createRunner } from '@idunn/drivers';
 import {
   type Outcome,
@@ -16,10 +17,8 @@ import {
 import {
   createLocalReleaseService,
   loadFleet,
-  planDigest,
   type ReleasePort,
   releaseDirectory,
-  type SealedRelease,
   stageId,
   stagePaths,
   stagesDirectory,

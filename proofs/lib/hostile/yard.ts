@@ -5,9 +5,10 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { PlannedStep, RunnerGrant } from '@idunn/config';
 import { createBubblewrapRunner, createHostRunner, createRunner } from '@idunn/drivers';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type PlannedStep, type RunnerGrant, type RunnerPort, type RunReport, stagePaths } from '@idunn/release';
+import { type RunnerPort, type RunReport, stagePaths } from '@idunn/release';
 
 export const BUBBLEWRAP = '/usr/bin/bwrap';
 export const PYTHON = '/usr/bin/python3';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MintRequest, WorkloadHandle } from '@idunn/authority';
+import type { LaunchContract } from '@idunn/config';
 import { createWindowsDriver } from '@idunn/drivers/windows';
 import { digestBytes, ok, randomIds, signingKeyFromSeed, systemClock, systemTimers } from '@idunn/kernel';
 import { sampleExpected } from '@idunn/readiness/testing';
-import type { LaunchContract } from '@idunn/release';
 
 /** Its first argument is its kind. It exits with 3 when a file of its activation's name appears. */
 const PROGRAM = `const { existsSync } = require('node:fs');

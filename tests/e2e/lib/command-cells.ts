@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { type Answer, createClient } from '@idunn/client';
-import { contradicts, type Feature, refusedCell, type TargetPlace } from '@idunn/release';
+import { contradicts, type Feature, refusedCell, type TargetPlace } from '@idunn/config';
 import type { Fleet } from './fleet.ts';
 import type { Minio } from './minio.ts';
 import type { Server } from './server.ts';

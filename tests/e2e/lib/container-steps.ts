@@ -1,8 +1,9 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ContainerGrant, PlannedStep } from '@idunn/config';
 import { createContainerRunner } from '@idunn/drivers';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type ContainerGrant, type PlannedStep, type RunReport, stagePaths } from '@idunn/release';
+import { type RunReport, stagePaths } from '@idunn/release';
 import type { Scope } from './fleet.ts';
 import type { Podman } from './podman.ts';
 

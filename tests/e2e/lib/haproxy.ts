@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { HaproxySettings } from '@idunn/release';
+import type { HaproxySettings } from '@idunn/config';
 import { freePort } from '@idunn/router/testing';
 import type { Scope } from './fleet.ts';
 import type { Server } from './server.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFile, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
-import { placesOfDrivers } from '@idunn/release';
+import { placesOfDrivers } from '@idunn/config';
 import { begin } from './begin.ts';
 import { tryCommandCellsOn } from './command-cells.ts';
 import { NO_MINIO, startMinio } from './minio.ts';

@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { NginxSettings } from '@idunn/release';
+import type { NginxSettings } from '@idunn/config';
 import { freePort } from '@idunn/router/testing';
 import type { Scope } from './fleet.ts';
 import type { Server } from './server.ts';

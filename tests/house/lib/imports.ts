@@ -14,28 +14,30 @@ export const ROOMS: Readonly<
 > = {
   kernel: { may: [] },
   schemas: { may: ['kernel'] },
-  release: { may: ['kernel', 'schemas'] },
+  config: { may: ['kernel', 'schemas'] },
+  release: { may: ['kernel', 'schemas', 'config'] },
   readiness: { may: ['kernel'] },
-  authority: { may: ['kernel', 'schemas', 'release', 'readiness'] },
+  authority: { may: ['kernel', 'schemas', 'config', 'release', 'readiness'] },
   region: { may: ['kernel', 'release', 'authority'] },
   ladder: { may: ['kernel'] },
   workload: { may: [] },
   observer: { may: ['kernel', 'readiness'] },
   attendant: { may: ['kernel', 'workload'] },
-  router: { may: ['kernel', 'release', 'authority'] },
-  replication: { may: ['kernel', 'release', 'region'] },
+  router: { may: ['kernel', 'config', 'authority'] },
+  replication: { may: ['kernel', 'config', 'release', 'region'] },
   drivers: {
-    may: ['kernel', 'release', 'readiness', 'authority', 'ladder', 'router'],
+    may: ['kernel', 'config', 'release', 'readiness', 'authority', 'ladder', 'router'],
     inFolder: { client: 'ladder-idunn', replication: 'released' },
   },
-  host: { may: ['kernel', 'release', 'readiness', 'authority', 'region', 'attendant', 'drivers'] },
-  machine: { may: ['kernel', 'release', 'readiness', 'authority', 'host', 'schemas'] },
-  agent: { may: ['kernel', 'release', 'readiness', 'authority', 'machine', 'host', 'drivers'] },
+  host: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'region', 'attendant', 'drivers'] },
+  machine: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'host', 'schemas'] },
+  agent: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'machine', 'host', 'drivers'] },
   init: { may: ['kernel', 'schemas'] },
   client: { may: ['kernel', 'schemas'], inFolder: { init: 'released' } },
   daemon: {
     may: [
       'kernel',
+      'config',
       'release',
       'readiness',
       'authority',
@@ -60,7 +62,7 @@ export const ROOMS: Readonly<
     inFolder: { drivers: 'ladder-idunn', release: 'packages' },
   },
   web: { may: ['client', 'schemas'] },
-  simulator: { may: ['kernel', 'release', 'readiness', 'authority', 'region', 'machine'] },
+  simulator: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'region', 'machine'] },
 };
 
 /** Packages whose programs a room starts: named in its manifest and resolved, never imported. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { createHaproxyDriver, type HaproxyDriver } from '@idunn/drivers/haproxy';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { type BackendHandler, startBackend, type TestBackend } from '@idunn/router/testing';
 import { startHaproxy, type TestHaproxy, type TestHaproxyOptions } from '../../e2e/lib/haproxy.ts';
 import { type Scope, value } from './rig.ts';

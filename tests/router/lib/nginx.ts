@@ -1,10 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import type { ProxyDriver } from '@idunn/drivers';
 import { createNginxDriver } from '@idunn/drivers/nginx';
 import { randomIds, systemClock, systemTimers, type Timers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { startNginx, type TestNginx, type TestNginxOptions } from '../../e2e/lib/nginx.ts';
 import { type Scope, value } from './rig.ts';
 

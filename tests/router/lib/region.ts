@@ -1,9 +1,9 @@
 import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { createTraffic, type RegionTraffic } from '@idunn/daemon';
 import type { RouterDriver } from '@idunn/drivers';
 import { type Digest, ok } from '@idunn/kernel';
 import type { Edge } from '@idunn/region';
-import type { RouteContract } from '@idunn/release';
 import { contractOf, freePort } from '@idunn/router/testing';
 import { type Rig, rig, type Scope, value } from './rig.ts';
 

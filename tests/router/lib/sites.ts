@@ -4,17 +4,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { RoutePort, SiteRelease } from '@idunn/authority';
+import type { RouteContract, SealedRelease, SiteContract, StaticPlan } from '@idunn/config';
 import { createSiteDriver, FileServer, SiteRoutes } from '@idunn/drivers';
 import { digestBytes, systemClock, systemTimers } from '@idunn/kernel';
-import {
-  createDigestMemo,
-  type RouteContract,
-  releaseDigest,
-  releaseDirectory,
-  type SealedRelease,
-  type SiteContract,
-  type StaticPlan,
-} from '@idunn/release';
+import { createDigestMemo, releaseDigest, releaseDirectory } from '@idunn/release';
 import { gone, rig, type Scope, value } from './rig.ts';
 
 /** The files of a site by path: their bytes, or where a symbolic link leads. */

@@ -1,5 +1,5 @@
+import type { PlannedDependency, StateContract } from '@idunn/config';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { PlannedDependency, StateContract } from '@idunn/release';
 import type { OperationReceiptAnswer, TransactionAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import type { IncidentCode } from '../model/incident-code.ts';
 import type { BackPhase, Phase, SitePhase } from '../model/phase.ts';

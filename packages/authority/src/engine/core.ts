@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { decide } from '../decisions/decide.ts';
 import type { decideContinuity } from '../decisions/restart/continuity.ts';
 import type { EffectKind } from '../decisions/steps/effects.ts';

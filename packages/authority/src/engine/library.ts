@@ -1,5 +1,5 @@
+import type { AnyPlan, Plan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { AnyPlan, Plan } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../records/content.ts';
 import type { Admission, TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';

@@ -1,4 +1,4 @@
-import type { nodeOf } from '@idunn/release';
+import type { nodeOf } from '@idunn/config';
 
 /** A release of another target that may have a process. */
 export interface NeighbourRelease {

@@ -1,4 +1,4 @@
-import type { PhaseDeadlines } from '@idunn/release';
+import type { PhaseDeadlines } from '@idunn/config';
 import { PHASES, type Phase } from './phase.ts';
 
 /** What the engine reads from the world before it calls a phase's decision. */

@@ -1,4 +1,4 @@
-import { type Plan, type StateContract, traitsOf } from '@idunn/release';
+import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 
 /** A plan as one replica runs it. It is derived on use, and never stored. */
 export interface ReplicaPlan extends Plan {

@@ -1,5 +1,5 @@
+import { type Plan, serverStoreOf } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
-import { type Plan, serverStoreOf } from '@idunn/release';
 
 /** What two builds must have in common to use the same files at once; `null` if the plan permits no such use. */
 export const sharingOf = ({ state, launch }: Plan): string | null =>

@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import type { Digest, Evidence } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 import type { SiteCheck, SiteLink } from '../ports/site-port.ts';
 import type { SiteDirectory } from '../records/site.ts';
 

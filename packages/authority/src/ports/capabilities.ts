@@ -1,4 +1,4 @@
-import { placesOfAgent, type RouteContract, type TargetPlace } from '@idunn/release';
+import { placesOfAgent, type RouteContract, type TargetPlace } from '@idunn/config';
 import { type FleetPorts, type MachinePorts, machineFor } from './engine-ports.ts';
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';

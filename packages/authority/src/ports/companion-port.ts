@@ -1,6 +1,6 @@
+import type { LaunchContract, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import type { LaunchContract, StateContract } from '@idunn/release';
 
 /** The newest run of a companion in one activation. Runs count from 1. */
 export type CompanionRun = { readonly name: string; readonly run: number } & (

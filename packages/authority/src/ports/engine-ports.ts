@@ -1,5 +1,6 @@
+import type { ExternalProbe, Plan, StateContract } from '@idunn/config';
 import type { Clock, Ids, RecordStore, Timers } from '@idunn/kernel';
-import type { ContractPort, ExternalProbe, Plan, ReleasePort, StateContract } from '@idunn/release';
+import type { ContractPort, ReleasePort } from '@idunn/release';
 import { targetOf } from '../model/replica-name.ts';
 import type { ChannelPort } from './channel-port.ts';
 import type { FreezePort } from './freeze-port.ts';

@@ -1,5 +1,5 @@
+import type { Steward } from '@idunn/config';
 import type { Digest, Evidence } from '@idunn/kernel';
-import type { Steward } from '@idunn/release';
 import type { Stop, StopKind } from '../stops/record.ts';
 
 export interface Freeze {

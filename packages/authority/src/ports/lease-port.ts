@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 
 /** The lease row in one store, which names who may write. `activation: null` means no holder. */
 export interface LeaseRow {

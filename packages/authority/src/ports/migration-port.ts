@@ -1,6 +1,7 @@
+import type { Plan, RehearsalContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Plan, RehearsalContract, ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import { refusalSchema } from '../records/fields.ts';
 import type { DatabaseFindings } from '../records/migration.ts';

@@ -1,5 +1,5 @@
+import type { NamedPolicy } from '@idunn/config';
 import type { Evidence } from '@idunn/kernel';
-import type { NamedPolicy } from '@idunn/release';
 
 /** The policy files of the fleet, as they are now. */
 export interface PolicyPort {

@@ -1,5 +1,6 @@
+import type { Plan } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { Plan, ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 
 /** The most requests of one replay. */

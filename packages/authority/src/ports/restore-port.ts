@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { OwnerClaim } from './lease-port.ts';
 
 export interface RestoreRequest {

@@ -1,6 +1,6 @@
+import type { RouteContract } from '@idunn/config';
 import type { Evidence, Outcome } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { RouteContract } from '@idunn/release';
 import type { SharePort } from './share-port.ts';
 
 export interface RouteMember {

@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 
 /** One release directory. Its id is the id of the transaction that created it. */
 export interface SiteRelease {

@@ -1,5 +1,6 @@
+import type { AnyPlan, NamedPolicy } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { AnyPlan, NamedPolicy, TrustFacts } from '@idunn/release';
+import type { TrustFacts } from '@idunn/release';
 
 /** Judges a build by its signed documents. It stores no verdict. */
 export interface TrustPort {

@@ -1,13 +1,7 @@
+import type { HealthContract, LaunchContract, RehearsalContract, StartKind, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type {
-  HealthContract,
-  LaunchContract,
-  RehearsalContract,
-  ReleaseProgress,
-  StartKind,
-  StateContract,
-} from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import type { CompanionPort } from './companion-port.ts';
 import type { DriverHandle, RunningLaunch, WorkloadHandle } from './handle.ts';
 import type { PodPort } from './pod-port.ts';

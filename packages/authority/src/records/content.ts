@@ -1,6 +1,6 @@
+import type { Plan, SealedRelease, StaticPlan } from '@idunn/config';
 import { digestJson, isDigest } from '@idunn/kernel';
 import type { Expected } from '@idunn/readiness';
-import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 import { z } from 'zod';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './fields.ts';
 

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { Steward } from '@idunn/config';
 import { type Evidence, unknown } from '@idunn/kernel';
-import type { Steward } from '@idunn/release';
 import type { FreezePort, StandingStop, StopName } from '../ports/freeze-port.ts';
 import { clearedBy, type StopPlaces, stopFile } from './port.ts';
 import { readStop } from './read.ts';

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Steward } from '@idunn/config';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import type { Steward } from '@idunn/release';
 import type { Freeze, FreezePort, StopReader } from '../ports/freeze-port.ts';
 import { readStop, type StopFile } from './read.ts';
 import { type Stop, type StopKind, WHOLE_FLEET } from './record.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { type StateContract, traitsOf } from '@idunn/release';
+import { type StateContract, traitsOf } from '@idunn/config';
 import type { LeasePort, LeaseRow, LeaseRows, OwnerClaim, SwapRequest } from '../ports/lease-port.ts';
 import { must } from './answers.ts';
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
+import { planDigest } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import { planDigest, type ReleasePort } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { codeOf, LIMIT, must } from './answers.ts';
 
 /** A bound target of which nothing is built yet. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { absent } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { LeasePort } from '../ports/lease-port.ts';
 import type { RemovalPort } from '../ports/removal-port.ts';
 import { LIMIT, must } from './answers.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { LeasePort, OwnerClaim } from '../ports/lease-port.ts';
 import type { RestorePort } from '../ports/restore-port.ts';
 import { codeOf, LIMIT, must, mustSee } from './answers.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
+import type { RouteContract } from '@idunn/config';
 import { absent, seen } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { ROUTE_DEFAULTS, type RouteMember, type RoutePort } from '../ports/route-port.ts';
 import { codeOf, LIMIT, must, mustSee } from './answers.ts';
 

@@ -1,6 +1,6 @@
+import type { Plan, SealedRelease } from '@idunn/config';
 import { absent, type Digest, digestBytes, digestJson, type Moment, seen, unknown } from '@idunn/kernel';
 import { type Activation, deriveExpected, incarnationKey, type ObservedRuntime } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
 import { effectKey } from '../decisions/steps/effect-keys.ts';
 import type { Effect, EffectAnswer } from '../decisions/steps/effects.ts';
 import type { ActivationEvidence, DeployEvidence } from '../decisions/steps/evidence.ts';

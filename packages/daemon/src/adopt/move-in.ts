@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';
+import { isServerKind, namesPath, type Plan, type StateContract, wayToState } from '@idunn/config';
 import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { isServerKind, namesPath, type Plan, type StateContract, wayToState } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { backupSettings } from '../backups/settings.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';

@@ -1,6 +1,6 @@
 import type { ArtifactUploaded } from '@idunn/client';
+import { PREBUILT_LIMIT_BYTES } from '@idunn/config';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { PREBUILT_LIMIT_BYTES } from '@idunn/release';
 import { routeOf } from '@idunn/schemas/calls';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './deps.ts';

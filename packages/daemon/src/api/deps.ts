@@ -42,9 +42,10 @@ import type {
   Verify,
   Version,
 } from '@idunn/client';
+import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan } from '@idunn/config';
 import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
-import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan, UploadedArtifact } from '@idunn/release';
+import type { UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../adopt/open.ts';
 import type { TrialOrder } from '../backups/trials.ts';
 import type { CertificateParts } from '../certificates/compose.ts';

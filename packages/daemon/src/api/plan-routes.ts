@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, serving } from './serve.ts';

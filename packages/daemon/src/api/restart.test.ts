@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command, OperationReceipt, Withdrawal } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { submitRestart } from './restart.ts';
 
 const RESTART = { kind: 'restart', operationId: 'op-1', target: 'web', actor: 'login:ada', tenant: 'local' } as const;

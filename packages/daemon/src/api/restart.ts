@@ -1,6 +1,6 @@
 import type { Command, EngineApi, OperationReceipt } from '@idunn/authority';
+import { faultsOf, isStaticPlan, type Plan, pinnedRef } from '@idunn/config';
 import { type Code, digestJson, type Outcome, ok, type Refusal } from '@idunn/kernel';
-import { faultsOf, isStaticPlan, type Plan, pinnedRef } from '@idunn/release';
 import type { ApiParts } from './deps.ts';
 
 type Restart = Extract<Command, { kind: 'restart' }>;

@@ -14,8 +14,8 @@ import {
   type TransactionAnswer,
   targetHealthOf,
 } from '@idunn/client';
+import type { Plan, SealedRelease, StaticPlan } from '@idunn/config';
 import type { HistoryEntry, Json, Refusal } from '@idunn/kernel';
-import type { Plan, SealedRelease, StaticPlan } from '@idunn/release';
 
 /** A target's status: the engine's view plus a one-word health. */
 export function targetStatusOf(

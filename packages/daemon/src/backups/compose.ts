@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { BackupAnswer } from '@idunn/client';
+import { nextTime } from '@idunn/config';
 import { type BackupFile, isUploadedBackup } from '@idunn/drivers';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { nextTime } from '@idunn/release';
 import type { BackupParts, OffsiteParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';

@@ -3,12 +3,12 @@ import { copyFile, mkdir, readdir, realpath, rename, stat, unlink } from 'node:f
 import { basename, dirname, join, relative } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup } from '@idunn/client';
+import type { Fleet, StateStore } from '@idunn/config';
 import { fileNameOf } from '@idunn/drivers';
 import { copyStores, newArchiveFile, packArchive } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { Fleet, StateStore } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../records-tool/content.ts';

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { askedEntry, blankTarget, deleteRecords, keyOf, RECORD_KINDS, recordsOf, WHOLE_FLEET } from '@idunn/authority';
 import type { FleetBackup, FleetRestore } from '@idunn/client';
+import { type Fleet, machineOfFiles, parseFleet, resolveDirectories } from '@idunn/config';
 import {
   lockStore,
   type Mutation,
@@ -16,7 +17,7 @@ import {
   StoreFault,
 } from '@idunn/kernel';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
-import { type Fleet, machineOfFiles, parseFleet, releaseDirectory, resolveDirectories } from '@idunn/release';
+import { releaseDirectory } from '@idunn/release';
 import { ALL_KINDS, makeDirectories, OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { askedEntry, hasNoProcess, type Requester } from '@idunn/authority';
 import type { RegionBackup } from '@idunn/client';
+import { type Plan, type StateStore, traitsOf } from '@idunn/config';
 import { fileNameOf } from '@idunn/drivers';
 import type { AssembleBackup } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BlobBucket } from '@idunn/region';
-import { type Plan, type StateStore, traitsOf } from '@idunn/release';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import { type FetchedFiles, fetchFilesAt } from '@idunn/replication/file-copies';
 import { openManifest, PACKAGE_KEYS, required } from '@idunn/replication/packages';

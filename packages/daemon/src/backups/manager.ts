@@ -9,6 +9,7 @@ import {
   onDuty,
   type Requester,
 } from '@idunn/authority';
+import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
 import {
   type BackupFile,
   hasOwnName,
@@ -19,7 +20,6 @@ import {
 } from '@idunn/drivers';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { codeVersionOf, type Plan, type StateContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../fleet/apps.ts';

@@ -1,5 +1,5 @@
+import type { Binding, Fleet, Schedule } from '@idunn/config';
 import type { BackupLocation } from '@idunn/host';
-import type { Binding, Fleet, Schedule } from '@idunn/release';
 import { backupOfServer, snapshotTaker } from '../fleet/apps.ts';
 import { isCovered } from '../offsite/settings.ts';
 

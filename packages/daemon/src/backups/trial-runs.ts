@@ -2,9 +2,9 @@
 import { basename } from 'node:path';
 import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
 import type { BackupTrial, OpenedBackup } from '@idunn/client';
+import { codeVersionOf, codeVersionOfPlan, type Plan, withRehearsalTime } from '@idunn/config';
 import type { BackupFindings, BackupTrialRequest } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { codeVersionOf, codeVersionOfPlan, type Plan, withRehearsalTime } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { asRefused, whyMachineRefuses } from '../machines/refusals.ts';

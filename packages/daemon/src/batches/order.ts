@@ -1,7 +1,7 @@
 import type { BatchEntry, BatchOrder, DeploymentOrder } from '@idunn/authority';
 import type { BatchPlanRequest, BatchRequest } from '@idunn/client';
+import { type AnyPlan, pinnedRef, resolveTime } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, pinnedRef, resolveTime } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 
 const DEFAULT_PARALLEL = 4;

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck, SetWildcardRequest, WildcardList } from '@idunn/client';
+import { refusedFaults } from '@idunn/config';
 import { isWildcardName, type OrderFailure } from '@idunn/drivers';
 import { catalogue, type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
-import { refusedFaults } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { listRecords } from '../records.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import type { RouteContract } from '@idunn/config';
 import type { AcmeDriver, NameRecord } from '@idunn/drivers';
 import { FakeTime } from '@idunn/kernel/testing';
-import type { RouteContract } from '@idunn/release';
 import { CertificateKeeper } from './renewer.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,4 +1,5 @@
 import { MachineSilent } from '@idunn/authority';
+import type { AcmeAuthority, RouteContract } from '@idunn/config';
 import {
   type IssuedCertificate,
   type NameRecord,
@@ -8,7 +9,6 @@ import {
 } from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
 import type { Clock, Timers } from '@idunn/kernel';
-import type { AcmeAuthority, RouteContract } from '@idunn/release';
 import { coverageOf } from './coverage.ts';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
 

@@ -1,6 +1,6 @@
 import { type EngineApi, MachineSilent, servedSite, WHOLE_FLEET } from '@idunn/authority';
+import { podContractOf, type RouteContract } from '@idunn/config';
 import type { CertificatePort } from '@idunn/host';
-import { podContractOf, type RouteContract } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { DASHBOARD, dashboardRoute, readDomain } from '../page/domain-record.ts';

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { SetWildcardRequest } from '@idunn/client';
+import type { AcmeAuthority } from '@idunn/config';
 import { createLegoDriver, isWildcardName, type LegoDriver } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
-import type { AcmeAuthority } from '@idunn/release';
 import { IDUNN } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { ensureAuthority } from '../domains/authority.ts';

@@ -1,7 +1,7 @@
 import { MachineSilent } from '@idunn/authority';
+import type { AnyPlan } from '@idunn/config';
 import type { ClusterHost } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import { type RecordReader, readRecord } from '../records.ts';
 
 /** Refuses a new plan that would otherwise fail only after the build, or after the old version has stopped. */

@@ -1,7 +1,8 @@
 import type { MachineLink, MachineStanding } from '@idunn/authority';
+import type { ClusterSettings, Fleet } from '@idunn/config';
 import type { ClusterHost } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type ClusterSettings, createLanes, type Fleet } from '@idunn/release';
+import { createLanes } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { type ClusterUse, clusterUses } from './uses.ts';
 

@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { podContractOf } from '@idunn/config';
 import {
   Cluster,
   createServiceRoutes,
@@ -18,7 +19,6 @@ import {
 import { goldenDirectory } from '@idunn/drivers/testing';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given, until } from '@idunn/kernel/testing';
-import { podContractOf } from '@idunn/release';
 import { goldenFile } from '../testing/golden.ts';
 import { openGoldenFleet } from '../testing/golden-fleet.ts';
 

@@ -1,4 +1,4 @@
-import { podContractOf } from '@idunn/release';
+import { podContractOf } from '@idunn/config';
 import type { DaemonContext } from '../context.ts';
 import { listRecords } from '../records.ts';
 import { recordedPlan } from '../removal/records.ts';

@@ -1,15 +1,8 @@
 import { askedEntry, keyOf, type Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
+import { type BindingDocument, bindTogether, parseBinding, pinnedRef, placedIn, refusedFaults } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
-import {
-  type BindingDocument,
-  bindTogether,
-  parseBinding,
-  pinnedRef,
-  placedIn,
-  refusedFaults,
-  rewriteBinding,
-} from '@idunn/release';
+import { rewriteBinding } from '@idunn/release';
 import { checkCommand } from '../api/ending-routes.ts';
 import { type DomainDeps, readLive } from './list.ts';
 

@@ -1,9 +1,6 @@
 import { dirname } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { ChangeDomainsRequest, RouteChange, SetPasswordRequest } from '@idunn/client';
-import { loginDigest, loginHash } from '@idunn/drivers';
-import { freePort } from '@idunn/init';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type BindingDocument,
   isClusterBinding,
@@ -11,7 +8,10 @@ import {
   placesOfBinding,
   refusedCell,
   withSetting,
-} from '@idunn/release';
+} from '@idunn/config';
+import { loginDigest, loginHash } from '@idunn/drivers';
+import { freePort } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../page/domain-record.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';

@@ -1,7 +1,7 @@
 import { Resolver } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import type { CertificateAnswer } from '@idunn/client';
-import { type Binding, isClusterBinding } from '@idunn/release';
+import { type Binding, isClusterBinding } from '@idunn/config';
 import type { Hosts } from '../machines/hosts.ts';
 
 export interface DnsCheck {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ChangeDomainsRequest } from '@idunn/client';
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import { type BindingDocument, parseBinding } from '@idunn/release';
 import { requestedDomains, withDomains } from './edit.ts';
 import { withHostVariables } from './host-variables.ts';
 

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ChangeDomainsRequest } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type Binding,
   type BindingDocument,
@@ -11,7 +10,8 @@ import {
   parseBinding,
   reachedAt,
   withSetting,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { domainOf, twinOf } from './name.ts';
 
 /** Each name of a service, with the name that it redirects to, or `null`. */

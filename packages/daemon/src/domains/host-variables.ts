@@ -8,7 +8,7 @@ import {
   HOST_VARIABLES,
   isClusterBinding,
   withSetting,
-} from '@idunn/release';
+} from '@idunn/config';
 import { boundTo, settingOf } from '../variables/settings.ts';
 import { tomlOf } from './edit.ts';
 

@@ -1,6 +1,5 @@
 import { onDuty, servedSite, urlOf } from '@idunn/authority';
 import type { DomainList } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type AnyPlan,
   type Binding,
@@ -9,7 +8,8 @@ import {
   isClusterBinding,
   isLoopback,
   type ListenAddress,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from '../api/deps.ts';
 import { readRecord } from '../records.ts';
 import { checkDns, type DnsCheck, machineAddresses, provesAddress, recordFor, serverAddressOf } from './dns.ts';

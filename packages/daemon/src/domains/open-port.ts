@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
+import { type BindingDocument, isClusterBinding, withSetting } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, isClusterBinding, withSetting } from '@idunn/release';
 import { applyEdit, parseEdited } from './apply.ts';
 import { serverAddressOf } from './dns.ts';
 import { tomlOf } from './edit.ts';

@@ -1,7 +1,7 @@
 // `idunn postgres shell` and `idunn mysql shell` in a Compose project: which container runs which command. Pure.
 import type { ExecRequest } from '@idunn/client';
+import { clientCommand, type ProjectContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
-import { clientCommand, type ProjectContract } from '@idunn/release';
 
 /** The last part of an image's name, or the name of a service that is built. */
 const NAMES = {

@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { Hosts } from '../machines/hosts.ts';
 
 /** Whether a service's process is root on its machine. An agent that does not say counts as root. */

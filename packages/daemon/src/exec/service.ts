@@ -1,8 +1,8 @@
 import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecInput, ExecRequest } from '@idunn/client';
+import { projectOf } from '@idunn/config';
 import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
 import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import { OBSERVER_TARGET } from '../context.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from '../verify/dossier.ts';

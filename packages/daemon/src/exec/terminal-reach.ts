@@ -1,7 +1,8 @@
 // A session of the page gets no shell that is root on the machine, or that uses a grant of the command line.
 // It does get the user of a daemon that is not root, because an admin can already deploy any code as that user.
+
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { machineReach } from '../page/machine-reach.ts';
 
 /** `plan` is the live one, because a container keeps a grant that the binding has lost since. */

@@ -1,8 +1,9 @@
 import type { Requester } from '@idunn/authority';
 import type { CorrectFirstRequest } from '@idunn/client';
+import type { BindingDocument } from '@idunn/config';
 import { dataDirectoryOf, patchedBinding, patchedRecipe, stateRootOf, withRecipe } from '@idunn/init';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, rewriteBinding } from '@idunn/release';
+import { rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { makeStateDirectories, recordGrant } from '../new-service/add.ts';
 import { isUnused } from '../new-service/unused.ts';

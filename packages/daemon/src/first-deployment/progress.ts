@@ -1,8 +1,8 @@
 // How far a new service has come, and what keeps it from going live. All of it is read, so the page keeps nothing.
 import { outputIn } from '@idunn/client/words';
+import { type BindingDocument, isFromGit } from '@idunn/config';
 import { missingVariablesIn } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, isFromGit } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
 import { readAddition } from '../new-service/addition.ts';

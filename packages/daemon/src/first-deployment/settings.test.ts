@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import { imageBindingText } from '@idunn/init';
-import { type BindingDocument, parseBinding } from '@idunn/release';
 import { withHostVariables } from '../domains/host-variables.ts';
 import { draftText } from '../project-binding/text.ts';
 import { correctableIn, withCorrected } from './settings.ts';

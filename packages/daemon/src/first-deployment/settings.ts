@@ -1,7 +1,7 @@
 // The settings that most often keep a first deployment from going live. Pure.
 import type { FirstDeploymentAnswer } from '@idunn/client';
+import { type Binding, type BindingDocument, withSetting } from '@idunn/config';
 import { quoted, tomlOrEmpty, valueAt, withRecipe } from '@idunn/init';
-import { type Binding, type BindingDocument, withSetting } from '@idunn/release';
 import { machineReach } from '../page/machine-reach.ts';
 
 type Correctable = FirstDeploymentAnswer['settings'];

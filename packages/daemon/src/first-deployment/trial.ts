@@ -1,6 +1,7 @@
 // The trial of a first `idunn up`, for the page. The recipe is the service's own: a session sends none.
 import type { Requester } from '@idunn/authority';
 import type { FirstTrial } from '@idunn/client';
+import { type BindingDocument, isFromGit } from '@idunn/config';
 import {
   NO_TRIAL_HERE,
   patchedRecipe,
@@ -12,7 +13,6 @@ import {
   withoutGuessMarks,
 } from '@idunn/init';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, isFromGit } from '@idunn/release';
 import { onPage } from '../new-service/remedies.ts';
 import { readCommit } from '../new-service/repository.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../variables/locks.ts';

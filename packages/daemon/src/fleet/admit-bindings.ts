@@ -1,6 +1,6 @@
 import { inSlices } from '@idunn/authority';
+import { type Fleet, machineOfFiles } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Fleet, machineOfFiles } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { isRemoved } from '../removal/records.ts';
 import type { FleetReading } from './fleet-source.ts';

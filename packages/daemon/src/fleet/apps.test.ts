@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Fleet } from '@idunn/release';
+import type { Fleet } from '@idunn/config';
 import { whyOnlyWithApp } from '../backups/with-parts.ts';
 import { storedAs } from '../offsite/layout.ts';
 import { possibleLoss } from '../offsite/possible-loss.ts';

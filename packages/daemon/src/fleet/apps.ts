@@ -1,7 +1,7 @@
 // What the bindings say about an app and its parts.
 import type { TargetStatus } from '@idunn/client';
+import { type Binding, type Fleet, isFromGit, serverStoreOf } from '@idunn/config';
 import { parseServer, SERVERS } from '@idunn/kernel';
-import { type Binding, type Fleet, isFromGit, serverStoreOf } from '@idunn/release';
 import { hasNoRepository } from '../project-binding/stage.ts';
 
 type Bound = Pick<Fleet, 'bindings' | 'parts'>;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fleetDirectories } from '@idunn/client';
-import { faultsOf } from '@idunn/release';
+import { faultsOf } from '@idunn/config';
 import { openFleet } from './fleet-source.ts';
 
 const nobody = { root: false, home: '/home/ada', environment: {} };

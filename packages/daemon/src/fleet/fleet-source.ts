@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path';
+import type { ConfigFault, DirectoryOwner, Fleet } from '@idunn/config';
 import { type Clock, type Outcome, ok, systemClock } from '@idunn/kernel';
-import { type ConfigFault, type DirectoryOwner, type Fleet, FleetReader, loadFleet } from '@idunn/release';
+import { FleetReader, loadFleet } from '@idunn/release';
 
 /** The fleet's configuration files, read from disk on every request. */
 export interface FleetSource {

@@ -1,5 +1,6 @@
 import type { DeepReadonly, PlannedPolicy } from '@idunn/client';
-import { type AnyPlan, readPolicy, shareOf } from '@idunn/release';
+import { type AnyPlan, shareOf } from '@idunn/config';
+import { readPolicy } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 

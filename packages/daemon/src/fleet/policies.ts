@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type PolicyPort } from '@idunn/authority';
+import type { NamedPolicy } from '@idunn/config';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import { type NamedPolicy, readPolicy } from '@idunn/release';
+import { readPolicy } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { type DirectoryWatch, directoryWatch } from './directory-watch.ts';
 

@@ -1,6 +1,6 @@
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
+import { dailySchedule, dueTime } from '@idunn/config';
 import type { Refusal, Timers } from '@idunn/kernel';
-import { dailySchedule, dueTime } from '@idunn/release';
 import { checkTags, type TagCheckDeps } from './check.ts';
 import type { TagsRecord } from './record.ts';
 

@@ -1,6 +1,6 @@
 import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
+import { projectOf } from '@idunn/config';
 import { ok, StoreFault } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { DaemonContext } from '../context.ts';

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
-import type { Binding } from '@idunn/release';
+import type { Binding } from '@idunn/config';
 import { judgeAnswer, postStatus } from './status-api.ts';
 
 test('each forge gets its own path and state names, within its limits, and no redirect is followed', async (t) => {

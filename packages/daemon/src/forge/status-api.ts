@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { getCACertificates } from 'node:tls';
-import { type Binding, forgeOf } from '@idunn/release';
+import { type Binding, forgeOf } from '@idunn/config';
 import type { CommitReport } from './forge.ts';
 
 /** GitHub's limit for a description, and GitLab's for a link. The other forges take more. */

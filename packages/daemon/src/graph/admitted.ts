@@ -1,5 +1,5 @@
 import { type HomePort, inSlices, isFurther, type ServiceRelations } from '@idunn/authority';
-import { nodeOf } from '@idunn/release';
+import { nodeOf } from '@idunn/config';
 import type { DaemonContext } from '../context.ts';
 import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 import { admittedSecrets } from '../replicas.ts';

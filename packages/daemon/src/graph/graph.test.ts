@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import type { Binding, Fleet } from '@idunn/config';
 import { refusal, refused } from '@idunn/kernel';
-import type { Binding, Fleet, ReleasePort } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { declarations, resolveWith } from './graph.ts';
 import { probeExternal } from './probe.ts';
 

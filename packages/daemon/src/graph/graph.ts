@@ -1,7 +1,8 @@
 import type { GraphPort, HomePort } from '@idunn/authority';
+import type { Declaration, Fleet } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type GraphNode, orderAdmitted, type ResolvedOrder, resolveGraph } from '@idunn/readiness';
-import { atOnce, type Declaration, type Fleet, type ReleasePort } from '@idunn/release';
+import { atOnce, type ReleasePort } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { running } from './admitted.ts';
 

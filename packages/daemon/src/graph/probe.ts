@@ -1,5 +1,5 @@
 import { probeAddress } from '@idunn/attendant';
-import type { ExternalProbe } from '@idunn/release';
+import type { ExternalProbe } from '@idunn/config';
 
 /** Why a provider outside the fleet is not healthy; `null` if it is. No answer's body is shown. */
 export async function probeExternal({ address, timeoutMs, ...asked }: ExternalProbe): Promise<string | null> {

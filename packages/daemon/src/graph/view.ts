@@ -1,8 +1,9 @@
 import type { EngineApi, HomePort, StaticView, TargetView } from '@idunn/authority';
 import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
+import type { PlannedDependency } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { bindProvider } from '@idunn/readiness';
-import type { PlannedDependency, ReleasePort } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import { readRecord } from '../records.ts';
 import { admittedNodesOf, nodeAt, type PlannedNode, running } from './admitted.ts';

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import type { Plan } from '@idunn/config';
 import type { AccessRecord } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import type { Plan } from '@idunn/release';
 import { healthChecksOf } from './health-checks.ts';
 import { parseLine } from './line-format.ts';
 

@@ -1,7 +1,8 @@
 // Recognizes Idunn's passed health checks in an app's own output. A line that may be anything else stays visible.
+
+import { type Plan, projectOf } from '@idunn/config';
 import type { TimedLine } from '@idunn/drivers';
 import { pause } from '@idunn/kernel';
-import { type Plan, projectOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { RequestInLine } from './line-format.ts';
 import { VISITS_LIMIT, Visits } from './visits.ts';

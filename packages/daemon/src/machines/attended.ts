@@ -1,7 +1,7 @@
 import type { EngineApi } from '@idunn/authority';
 import type { TargetStatus } from '@idunn/client';
+import { type Plan, startKindOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
-import { type Plan, startKindOf } from '@idunn/release';
 import { shownOf } from '../attendant/attended-view.ts';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from './hosts.ts';

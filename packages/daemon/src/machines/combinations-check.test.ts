@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Fleet, placesOfAgent } from '@idunn/release';
+import { type Fleet, placesOfAgent } from '@idunn/config';
 import { combinationChecks } from './combinations-check.ts';
 
 const bound = (node: string, more: object = {}) => ({

@@ -1,5 +1,5 @@
 import type { DoctorCheck } from '@idunn/client';
-import { FEATURES, type Fleet, placesOfBinding, refusedCell, type TargetPlace } from '@idunn/release';
+import { FEATURES, type Fleet, placesOfBinding, refusedCell, type TargetPlace } from '@idunn/config';
 
 /** No file asks for these, so planning cannot refuse them. An operator would learn of them only in an emergency. */
 const COMMANDS = ['backup', 'exec', 'maintenance'] as const;

@@ -1,7 +1,8 @@
 // Which commits the daemon sends to an agent. The agent fetches the others from their origin.
+
+import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
-import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { sshAddressOf } from './ssh-address.ts';
 

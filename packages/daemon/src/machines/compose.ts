@@ -1,7 +1,7 @@
 import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
 import type { MachineAnswer, RefusalAnswer, TargetMachine } from '@idunn/client';
+import { machineName } from '@idunn/config';
 import { type Code, ok, refusal, refused } from '@idunn/kernel';
-import { machineName } from '@idunn/release';
 import type { MachineParts } from '../api/machine-routes.ts';
 import type { Clusters } from '../clusters/clusters.ts';
 import { clusterState } from '../clusters/views.ts';

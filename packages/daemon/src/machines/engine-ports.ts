@@ -1,6 +1,6 @@
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
+import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
-import { explicitWaits } from '@idunn/release';
 import { withBackupSettings } from '../backups/engine-ports.ts';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';

@@ -1,15 +1,8 @@
+import { type AnyPlan, planDigest, type SealedRelease } from '@idunn/config';
 import type { Host, LocalHost } from '@idunn/host';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
-import {
-  type AnyPlan,
-  type PackageSource,
-  planDigest,
-  type ReleasePort,
-  releaseDirectory,
-  type SealedRelease,
-  withAllFiles,
-} from '@idunn/release';
+import { type PackageSource, type ReleasePort, releaseDirectory, withAllFiles } from '@idunn/release';
 import type { Clusters } from '../clusters/clusters.ts';
 import type { DaemonContext } from '../context.ts';
 import { retireSigners } from '../keys/retirement.ts';

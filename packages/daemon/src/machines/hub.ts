@@ -1,3 +1,4 @@
+import { featuresOfPlan, layersArtifact, plannedSecrets } from '@idunn/config';
 import { routeCapabilities } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
@@ -9,7 +10,7 @@ import {
   unreadBy,
   type Welcome,
 } from '@idunn/machine';
-import { featuresOfPlan, layersArtifact, type OtherMachine, plannedSecrets } from '@idunn/release';
+import type { OtherMachine } from '@idunn/release';
 import { type DaemonContext, presenceSocket } from '../context.ts';
 import { generateSecrets } from '../generated-secrets.ts';
 import { HubListener } from './listener.ts';

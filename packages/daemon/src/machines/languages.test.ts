@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HostFacts, HostPort } from '@idunn/release';
+import type { HostFacts } from '@idunn/config';
+import type { HostPort } from '@idunn/release';
 import { whyOtherLanguage } from './languages.ts';
 
 test('a service does not arrive on another series of its language', async () => {

@@ -1,6 +1,8 @@
 // A binding names a machine's own language by its path, and another machine may have another version there.
+
+import type { ServiceNeeds } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { HostPort, ServiceNeeds } from '@idunn/release';
+import type { HostPort } from '@idunn/release';
 
 /** Python and Ruby break programs between minor versions too. */
 const seriesOf = (path: string, version: string): string =>

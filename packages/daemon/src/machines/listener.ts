@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { addressOf, type MachinesSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { type AgentListener, listenForAgents, type MachineWire } from '@idunn/machine';
-import { addressOf, type MachinesSettings } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 const RETRY_MS = 1_000;

@@ -1,9 +1,9 @@
 // Finds what services lack on a machine with an agent. Only that machine's owner can grant it.
 import { join } from 'node:path';
 import type { MachinePreparation, PrepareMachinesRequest, UnpreparedMachine } from '@idunn/client';
+import { type Feature, featuresOfPlan, needsOfBinding, PROJECT_STORE, type ServiceNeeds } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { AgentSetup } from '@idunn/machine';
-import { type Feature, featuresOfPlan, needsOfBinding, PROJECT_STORE, type ServiceNeeds } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { builtLast, servedLast } from '../verify/dossier.ts';
 import type { Hosts } from './hosts.ts';

@@ -1,6 +1,6 @@
 import { MachineSilent } from '@idunn/authority';
+import { type Feature, placesOfAgent, refusedCell, type TargetPlace } from '@idunn/config';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type Feature, placesOfAgent, refusedCell, type TargetPlace } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { whyTooOld } from './too-old.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { featuresOfPlan, type PlanParts } from '@idunn/config';
 import type { Greeting } from '@idunn/machine';
-import { featuresOfPlan, type PlanParts } from '@idunn/release';
 import { whyTooOld } from './too-old.ts';
 
 test('an agent that would drop a plan’s links or its image is too old for them', () => {

@@ -1,6 +1,6 @@
+import { FEATURES, type Feature, placesOfAgent, refusedCell } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { Greeting } from '@idunn/machine';
-import { FEATURES, type Feature, placesOfAgent, refusedCell } from '@idunn/release';
 
 /** The features that the first agents lacked, by a call that came with them. An agent's greeting lists its calls. */
 const CAME_WITH: Readonly<Record<string, readonly Feature[]>> = {

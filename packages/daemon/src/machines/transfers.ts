@@ -1,17 +1,14 @@
 import { existsSync } from 'node:fs';
+import { type AnyPlan, namedBuild, projectOf, type SealedRelease } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { RemotePorts, UploadKind } from '@idunn/machine';
 import {
-  type AnyPlan,
   type BuildShelf,
   forgetUploads,
-  namedBuild,
   orDiskRefusal,
   packExport,
-  projectOf,
   type ReleaseProgress,
-  type SealedRelease,
   uploadedFile,
   withArrivedRelease,
 } from '@idunn/release';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type Fleet, parseBinding } from '@idunn/release';
+import { type Fleet, parseBinding } from '@idunn/config';
 import { backupSettings } from '../backups/settings.ts';
 import { isCovered } from '../offsite/settings.ts';
 import { fleetAfter, scheduleToKeep } from './bindings.ts';

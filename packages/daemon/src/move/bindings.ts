@@ -1,15 +1,15 @@
 import { readFile } from 'node:fs/promises';
-import { type Outcome, ok } from '@idunn/kernel';
 import {
   type BindingDocument,
   type Fleet,
   fleetWith,
   parseBinding,
   refusedFaults,
-  rewriteBinding,
   withSetting,
   withTopLevel,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
 import { backupSettings, scheduledSettings } from '../backups/settings.ts';
 import type { MoveWork } from './deps.ts';
 import type { MoveMember } from './record.ts';

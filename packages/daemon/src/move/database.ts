@@ -1,5 +1,5 @@
+import { type Binding, boundServerState, isLoopback, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Binding, boundServerState, isLoopback, serverStoreOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { serverOfStore } from '../fleet/apps.ts';
 import { notMovable } from './obstacles.ts';

@@ -1,5 +1,5 @@
 // What the operator must know before a move.
-import { type AnyPlan, isStaticPlan } from '@idunn/release';
+import { type AnyPlan, isStaticPlan } from '@idunn/config';
 import { recordFor } from '../domains/dns.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';

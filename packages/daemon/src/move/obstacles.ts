@@ -1,7 +1,7 @@
 // Why a move cannot begin.
 import { onDuty, servedSite } from '@idunn/authority';
+import { isClusterBinding } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { isClusterBinding } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
 import { notAttached } from '../machines/refusals.ts';
 import { readRecord, readServicePlan } from '../records.ts';

@@ -1,9 +1,9 @@
 // Turns a request into the first record of a move. It changes nothing.
 import { flipsOf, lastServed, type Requester } from '@idunn/authority';
 import type { ServiceMoveRequest } from '@idunn/client';
+import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/config';
 import { manifestAt } from '@idunn/host';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/release';
 import { MACHINE } from '../machine.ts';
 import { listRecords, readRecord } from '../records.ts';
 import { scheduleToKeep } from './bindings.ts';

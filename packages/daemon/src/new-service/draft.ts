@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
+import { parseBinding } from '@idunn/config';
 import {
   dataDirectoryOf,
   freePort,
@@ -15,7 +16,7 @@ import {
   valueAt,
 } from '@idunn/init';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type DraftAnswer, parseBinding } from '@idunn/release';
+import type { DraftAnswer } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import type { Examination, Examined, ReadSource } from './examine.ts';

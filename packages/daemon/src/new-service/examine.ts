@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
+import { parseRecipe } from '@idunn/config';
 import {
   type AnyProposal,
   type AskedVariable,
@@ -19,7 +20,6 @@ import {
   withoutMigrations,
   withTools,
 } from '@idunn/init';
-import { parseRecipe } from '@idunn/release';
 import { proposalOf } from './from-recipe.ts';
 import { onPage } from './remedies.ts';
 import { tasksOf } from './tasks.ts';

@@ -1,3 +1,4 @@
+import { isServerKind, type Recipe } from '@idunn/config';
 import {
   type AnyProposal,
   declaredFact,
@@ -7,7 +8,6 @@ import {
   type ProposedLaunch,
   readVariables,
 } from '@idunn/init';
-import { isServerKind, type Recipe } from '@idunn/release';
 
 /** The store's id in the slot of a PostgreSQL login. */
 const LOGIN_STORE = /(?<=\{state-(?!path)\w+:)[^}]+/g;

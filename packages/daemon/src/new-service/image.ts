@@ -1,4 +1,5 @@
 import type { ServiceWishes } from '@idunn/client';
+import { faultsOf, parseBinding } from '@idunn/config';
 import { isRootUser } from '@idunn/drivers';
 import {
   DAILY_BACKUPS,
@@ -13,7 +14,6 @@ import {
   uniqueUser,
 } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { faultsOf, parseBinding } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { machineAccess, readImage } from '../registry/images.ts';

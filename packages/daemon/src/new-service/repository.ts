@@ -1,10 +1,10 @@
 // Reads the repository that somebody has named in the page.
 import { join, posix, resolve } from 'node:path';
 import type { RepositoryLook, RepositoryWishes } from '@idunn/client';
+import { parseOrigin } from '@idunn/config';
 import type { CommitView } from '@idunn/drivers';
 import { type Facts, nameOfFolder, pathsOf, projectChoices, RECIPE, readSources } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { parseOrigin } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { accessOf, type DraftAccess, inForm } from './access.ts';

@@ -1,4 +1,4 @@
-import { parseRecipe } from '@idunn/release';
+import { parseRecipe } from '@idunn/config';
 
 type Task = Partial<Record<'interpreter' | 'path' | 'module', string | undefined>> & {
   readonly args?: readonly (string | object)[] | undefined;

@@ -1,5 +1,5 @@
 import type { ServiceWishes } from '@idunn/client';
-import { withVariable } from '@idunn/release';
+import { withVariable } from '@idunn/config';
 
 type Variables = ServiceWishes['variables'];
 

@@ -1,5 +1,5 @@
+import type { NotifierFile } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { NotifierFile } from '@idunn/release';
 import type { AddChannelRequest, NotifyChannels } from '@idunn/schemas';
 import { destinationOf, masked, maskedAddress } from './address.ts';
 import { readChannels, type StoredChannel, writeChannels } from './channel-file.ts';

@@ -1,6 +1,6 @@
 import type { EngineApi, EngineEvent, IncidentEvent } from '@idunn/authority';
+import type { NotifierFile } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { NotifierFile } from '@idunn/release';
 import { isLoopback } from './address.ts';
 import type { AppError } from './app-error.ts';
 import { type ChannelNotice, errorText, type IncidentNotice, type Message, type SubjectOf } from './message.ts';

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import type { NotifierFile } from '@idunn/release';
+import type { NotifierFile } from '@idunn/config';
 import { explained } from './address.ts';
 import type { IncidentNotice } from './message.ts';
 import type { NotifyChannel } from './notifier.ts';

@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BackupTrial, Offsite, OffsiteInitRequest } from '@idunn/client';
+import { nextTime, type OffsiteSettings } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
-import { nextTime, type OffsiteSettings } from '@idunn/release';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 import { changeFleetFile } from '../region/fleet-file.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { type Binding, parseBinding } from '@idunn/release';
+import { type Binding, parseBinding } from '@idunn/config';
 import { withDataDirectory } from './import-bindings.ts';
 
 const textWith = (root: string): string => `schema = "idunn.binding/v1"

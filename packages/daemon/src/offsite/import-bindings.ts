@@ -1,9 +1,9 @@
 // Reads an app's bindings from another fleet's backup, and fits them to this machine.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding, withSetting } from '@idunn/config';
 import { dataDirectoryOf, freePort, isFreePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding, withSetting } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { tomlOf } from '../domains/edit.ts';
 import { MACHINE } from '../machine.ts';

@@ -1,6 +1,6 @@
 // What a restore from the bucket would bring back, and so what the loss of a machine would cost.
 import type { PossibleLoss, StoredBackup } from '@idunn/client';
-import type { Fleet } from '@idunn/release';
+import type { Fleet } from '@idunn/config';
 import { backupOfServer, snapshotTaker, storesIn } from '../fleet/apps.ts';
 import { isOfFleet, madeAt } from './layout.ts';
 import { isCovered } from './settings.ts';

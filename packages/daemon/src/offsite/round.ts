@@ -1,7 +1,7 @@
 // One round of uploads. It keeps no record: it compares the files with the bucket, so a crash only delays it.
 import type { StoredBackup } from '@idunn/client';
+import type { OffsiteSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
-import type { OffsiteSettings } from '@idunn/release';
 import type { OffsiteBucket } from './bucket.ts';
 import type { Folders } from './folders.ts';
 import { objectOf, toDelete, toUpload, whyClockBehind } from './layout.ts';

@@ -1,9 +1,8 @@
 // What `[offsite]` covers. Nothing here loads the S3 client or age.
 
 import { join, resolve } from 'node:path';
+import { type Binding, type Fleet, machineOfFiles } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Binding, Fleet } from '@idunn/release';
-import { machineOfFiles } from '@idunn/release';
 import { backupOfServer, snapshotTaker, storesIn } from '../fleet/apps.ts';
 import { MACHINE } from '../machine.ts';
 import { pathsIn } from '../records-tool/content.ts';

@@ -1,7 +1,7 @@
 import type { IncidentCode } from '@idunn/authority';
 import type { StoredBackup } from '@idunn/client';
+import { nextTime, type OffsiteSettings } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { nextTime, type OffsiteSettings } from '@idunn/release';
 import type { Folders } from './folders.ts';
 import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';

@@ -1,5 +1,5 @@
+import type { RouteContract } from '@idunn/config';
 import { type Outcome, type RecordKind, type RecordStore, refusal, refused } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { z } from 'zod';
 
 /** The dashboard's name among routes and certificates. No service can have it. */

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import type { PageSettings } from '@idunn/config';
 import { type Outcome, ok, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
-import type { PageSettings } from '@idunn/release';
 
 const CONNECTIONS_LIMIT = 512;
 const PEM_LIMIT_BYTES = 256 * 1024;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Binding, type Plan, parseBinding } from '@idunn/release';
+import { type Binding, type Plan, parseBinding } from '@idunn/config';
 import { draftText } from '../project-binding/text.ts';
 import { machineReach } from './machine-reach.ts';
 

@@ -7,7 +7,7 @@ import {
   type Plan,
   projectOf,
   runtimeHas,
-} from '@idunn/release';
+} from '@idunn/config';
 
 interface AppFacts {
   readonly binding?: Binding | undefined;

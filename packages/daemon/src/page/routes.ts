@@ -1,6 +1,6 @@
 import { PAGE_RELAY } from '@idunn/client';
+import { type PageSettings, withoutPasswordHash } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type PageSettings, withoutPasswordHash } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { invalid, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';

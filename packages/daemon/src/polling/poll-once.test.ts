@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blankTarget, type Command } from '@idunn/authority';
+import type { Binding } from '@idunn/config';
 import { ok, type RecordValue, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
 import { copySeenCommits, type PollDeps, pollOnce } from './poll-once.ts';
 
 const BINDING = { target: 'web', source: { ref: 'refs/heads/main' } } as Binding;

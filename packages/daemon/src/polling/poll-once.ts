@@ -1,6 +1,6 @@
 import { admissionsOf, type Command, flipsOf, keyOf, onDuty, servedSite, type TargetRecord } from '@idunn/authority';
+import type { Binding } from '@idunn/config';
 import { type Clock, type Ids, type Outcome, ok, type RecordStore, refusal, refused, risingId } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
 import { keyOfPoll, type PollRecord, pollSchema, SEEN_LIMIT } from './record.ts';
 
 /** A commit that may be deployed once more, because the rollback with the operation id `after` was a mistake. */

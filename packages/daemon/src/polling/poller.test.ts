@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import type { Binding } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
 import type { Polled } from './poll-once.ts';
 import { BUSY_RETRY_MS, Poller } from './poller.ts';
 

@@ -1,6 +1,7 @@
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
+import type { Binding } from '@idunn/config';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
-import { type Binding, createLanes } from '@idunn/release';
+import { createLanes } from '@idunn/release';
 import type { Polled } from './poll-once.ts';
 
 /** After each failure the wait doubles, up to this or the binding's own time. */

@@ -1,6 +1,6 @@
 import type { DoctorCheck, PostgresCheck } from '@idunn/client';
+import { boundServerState, machineOfFiles, SERVER_NAMES, type StateContract, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { boundServerState, machineOfFiles, SERVER_NAMES, type StateContract, serverStoreOf } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';

@@ -1,7 +1,7 @@
 // Where a preview serves, and why it may not serve there.
 import { urlOf } from '@idunn/authority';
+import type { Binding, Fleet, ListenAddress, PreviewSettings } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type Binding, type Fleet, type ListenAddress, type PreviewSettings } from '@idunn/release';
 import { getDomain } from 'tldts';
 import type { FollowedRecord } from './record.ts';
 

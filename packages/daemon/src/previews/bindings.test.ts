@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type BindingDocument, type PreviewSettings, parseBinding } from '@idunn/config';
 import { serverBinding } from '@idunn/init';
-import { type BindingDocument, type PreviewSettings, parseBinding } from '@idunn/release';
 import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';
 import { previewBindings } from './bindings.ts';
 import { servicesOf } from './members.ts';

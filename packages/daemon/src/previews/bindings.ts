@@ -1,7 +1,6 @@
 // Generates a preview's bindings from production's. Only the keys that are named here are carried over, so a grant
 // that bindings get later does not reach a branch by itself (I11).
-import { serverBinding } from '@idunn/init';
-import { digestJson, type Outcome, ok, parseServer, SERVERS } from '@idunn/kernel';
+
 import {
   type Binding,
   type BindingDocument,
@@ -10,7 +9,9 @@ import {
   type PreviewSettings,
   parseBinding,
   serverStoreOf,
-} from '@idunn/release';
+} from '@idunn/config';
+import { serverBinding } from '@idunn/init';
+import { digestJson, type Outcome, ok, parseServer, SERVERS } from '@idunn/kernel';
 import { stringify } from 'smol-toml';
 import { followedVariables } from '../domains/host-variables.ts';
 import { settingOf } from '../variables/settings.ts';

@@ -1,8 +1,8 @@
 // Gives a new preview its data: a scrubbed copy of production's, or what a command seeds.
 
 import { lastServed, type Requester } from '@idunn/authority';
+import { codeVersionOfPlan, type PreviewSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { codeVersionOfPlan, type PreviewSettings } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';

@@ -1,8 +1,8 @@
 // The pure decisions: the next step of one preview, and what a look at the origin changes.
 
 import type { MigrationEffect } from '@idunn/client/database-words';
+import type { PreviewSettings } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import type { PreviewSettings } from '@idunn/release';
 import { branchOf, matches } from './names.ts';
 import type { PreviewRecord, PreviewWish } from './record.ts';
 

@@ -6,17 +6,11 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Requester } from '@idunn/authority';
+import { type BindingDocument, bindTogether, isStaticBinding, type PreviewSettings, sourceOf } from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import {
-  accountOf,
-  type BindingDocument,
-  bindTogether,
-  isStaticBinding,
-  type PreviewSettings,
-  sourceOf,
-} from '@idunn/release';
+import { accountOf } from '@idunn/release';
 import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
 import { addressOf } from './address.ts';
 import { type GeneratedBinding, type PreviewOrder, previewBindings } from './bindings.ts';

@@ -1,9 +1,10 @@
 // Chooses the services of a preview, with their names, users, directories and ports.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Binding, type Fleet, type PreviewSettings, serverStoreOf } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { accountOf, type Binding, type Fleet, type PreviewSettings, serverStoreOf } from '@idunn/release';
+import { accountOf } from '@idunn/release';
 import { serverOfStore } from '../fleet/apps.ts';
 import { serverOf } from './data.ts';
 import type { PreviewDeps } from './deps.ts';

@@ -1,7 +1,7 @@
 // The previews of all services: their records, their requests one at a time, and the timers that follow branches.
 import type { Preview } from '@idunn/client';
+import { fleetOn } from '@idunn/config';
 import { ok, pause, Turns } from '@idunn/kernel';
-import { fleetOn } from '@idunn/release';
 import { targetStatusOf } from '../api/views.ts';
 import { addressOf, previewUrl, whyCaughtByOther, whySameSite } from './address.ts';
 import type { Previews } from './api.ts';

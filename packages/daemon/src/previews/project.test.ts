@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Binding } from '@idunn/release';
+import type { Binding } from '@idunn/config';
 import { envFileStandIn, isContainerUrl } from './project.ts';
 import { previewVariables } from './variables.ts';
 

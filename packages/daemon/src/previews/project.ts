@@ -1,7 +1,8 @@
 // What the preview of a Compose project needs beyond that of any other service.
 import { lastServed } from '@idunn/authority';
+import { type Binding, generatedFormOf, type PreviewSettings, projectOf, sourceOf } from '@idunn/config';
 import { isPlainValue, readEnvFile } from '@idunn/init';
-import { type Binding, generatedFormOf, type PreviewSettings, projectOf, projectOrder, sourceOf } from '@idunn/release';
+import { projectOrder } from '@idunn/release';
 import { readRecord, readServicePlan } from '../records.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { PreviewDeps } from './deps.ts';

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest } from '@idunn/client';
+import { fleetOn } from '@idunn/config';
 import { wildcardOver } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { fleetOn } from '@idunn/release';
 import { isReliable } from '../certificates/coverage.ts';
 import { recordGrant } from '../new-service/add.ts';
 import { addressOf, WEEK_MS, whyCaughtByOther, whyNoCertificate, whySameSite } from './address.ts';

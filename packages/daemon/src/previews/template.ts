@@ -1,5 +1,5 @@
 // What a preview gets in place of the generated values and the addresses of a Coolify template. Pure.
-import { addressVariableOf, type Binding, generatedFormOf } from '@idunn/release';
+import { addressVariableOf, type Binding, generatedFormOf } from '@idunn/config';
 import { signedToken, valueInForm } from '../generated-secrets.ts';
 import { settingOf } from '../variables/settings.ts';
 import { isContainerUrl } from './project.ts';

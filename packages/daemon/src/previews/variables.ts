@@ -1,6 +1,6 @@
 // Decides what a preview gets in place of each of production's variables.
 import { unescape as decoded } from 'node:querystring';
-import { type Binding, type BoundVariable, generatedFormOf, isAlwaysGiven, slotsOfVariable } from '@idunn/release';
+import { type Binding, type BoundVariable, generatedFormOf, isAlwaysGiven, slotsOfVariable } from '@idunn/config';
 import { settingOf } from '../variables/settings.ts';
 
 /** Where a secret of a preview gets its value. */

@@ -1,7 +1,8 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
+import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN, rewriteBinding } from '@idunn/release';
+import { rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { withHostVariables } from '../domains/host-variables.ts';
 import type { Drivers } from '../drivers.ts';

@@ -1,6 +1,7 @@
 // Whoever chooses a project's file or variables decides which program uses its grants. The page may not (I11).
+
+import { type Binding, pinnedRef } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type Binding, pinnedRef } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { machineReach } from '../page/machine-reach.ts';

@@ -1,9 +1,10 @@
 // What the binding of a project needs from the machine that will run it.
 import { join } from 'node:path';
+import { addressName, PROJECT_STORE } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
-import { addressName, PROJECT_STORE, usedAddresses } from '@idunn/release';
+import { usedAddresses } from '@idunn/release';
 import { projectsOn } from '../machines/projects.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { makeStateDirectories } from '../new-service/add.ts';

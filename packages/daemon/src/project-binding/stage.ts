@@ -1,5 +1,5 @@
+import type { Binding, BindingDocument } from '@idunn/config';
 import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
-import type { Binding, BindingDocument } from '@idunn/release';
 
 /** The first line of a binding while `idunn up` still asks about it. Only such a binding is replaced or discarded. */
 export const DRAFT_LINE =

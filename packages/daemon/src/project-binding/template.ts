@@ -1,5 +1,5 @@
 // Gives a template of Coolify's the variables that it asks for, as ordinary lines of its binding.
-import type { Outcome } from '@idunn/kernel';
+
 import {
   addressValue,
   type Binding,
@@ -7,12 +7,13 @@ import {
   generatedFormOf,
   parseBinding,
   passwordVariableOf,
-  rewriteBinding,
   type TemplateRequest,
   templateRequestIn,
   withSetting,
   withVariable,
-} from '@idunn/release';
+} from '@idunn/config';
+import type { Outcome } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { visitedAddressOf } from '../domains/host-variables.ts';
 import { readRecord } from '../records.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ChangeProjectRequest } from '@idunn/client';
-import { type BindingDocument, parseBinding } from '@idunn/release';
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import { projectStage } from './stage.ts';
 import { changedText, draftText } from './text.ts';
 

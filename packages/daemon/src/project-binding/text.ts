@@ -1,7 +1,7 @@
 // The text of a project's binding, from its draft to its later edits.
 import type { ChangeProjectRequest, DraftProjectRequest } from '@idunn/client';
+import { type BindingDocument, type ListenAddress, withSetting } from '@idunn/config';
 import { DAILY_BACKUPS, listOf, quoted } from '@idunn/init';
-import { type BindingDocument, type ListenAddress, withSetting } from '@idunn/release';
 import { tomlOf } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
 

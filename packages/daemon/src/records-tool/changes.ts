@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Upgrade } from '@idunn/client';
-import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
-import { digestBytes, type Outcome, ok } from '@idunn/kernel';
 import {
   type AnyPlan,
   type BindingDocument,
@@ -11,10 +9,11 @@ import {
   type Fleet,
   faultsOf,
   GENERATED_RECIPE,
-  heldPackage,
   inputWarnings,
-  whyNotReplanned,
-} from '@idunn/release';
+} from '@idunn/config';
+import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
+import { digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { heldPackage, whyNotReplanned } from '@idunn/release';
 import { RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';

@@ -1,6 +1,6 @@
 // The contents of a fleet backup. It includes all that no rule here excludes, so new files are not forgotten.
 import { WHOLE_FLEET } from '@idunn/authority';
-import { type Fleet, fleetOn, type StateContract } from '@idunn/release';
+import { type Fleet, fleetOn, type StateContract } from '@idunn/config';
 import { RECORDS } from '../context.ts';
 import { MACHINE } from '../machine.ts';
 

@@ -1,7 +1,7 @@
 // What a fleet uses that 0.2.0 would get wrong. That version's own check finds only the fields that it does not know.
 import type { TargetRecord } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
-import { type AnyPlan, type Fleet, isStaticPlan, traitsOf } from '@idunn/release';
+import { type AnyPlan, type Fleet, isStaticPlan, traitsOf } from '@idunn/config';
 import { MACHINE } from '../machine.ts';
 import { isUnderWay, type ServiceMoveRecord } from '../move/record.ts';
 import { shownName } from '../move/view.ts';

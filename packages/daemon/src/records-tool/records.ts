@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { flipsOf, lastServed, recordsOf } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
+import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/config';
 import { copyStores } from '@idunn/host';
 import {
   entriesBeyond,
@@ -15,7 +16,6 @@ import {
   undoReturn,
 } from '@idunn/kernel';
 import { REGION_FORMAT } from '@idunn/region';
-import { type AnyPlan, type Fleet, layersArtifact } from '@idunn/release';
 import { OBSERVER_TARGET, RECORDS } from '../context.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MachineRecords } from '../machines/records.ts';

@@ -1,8 +1,8 @@
 // The steps of restoring one service that need the bucket. The daemon may know another bucket, or none.
 import type { FoundService, MaintenanceOrders, TargetRecovery } from '@idunn/client';
+import type { Fleet } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { Fleet } from '@idunn/release';
 import { partsWithData } from '../fleet/apps.ts';
 import { openFleet } from '../fleet/fleet-source.ts';
 import { MACHINE } from '../machine.ts';

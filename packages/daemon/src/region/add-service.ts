@@ -1,8 +1,9 @@
 // Puts a running service into the region, together with the services that it is tied to.
 import { keyOf, type Requester } from '@idunn/authority';
 import type { RegionServiceAdded } from '@idunn/client';
+import { type BindingDocument, pinnedRef } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, pinnedRef, rewriteBinding } from '@idunn/release';
+import { rewriteBinding } from '@idunn/release';
 import { deploy, parseEdited } from '../domains/apply.ts';
 import { type DomainDeps, readBound, readLive } from '../domains/list.ts';
 import { admittedNodes } from '../graph/admitted.ts';

@@ -1,8 +1,8 @@
 // Takes one member's certificate authorities to another: that of `[acme]`, and the private one of the bucket.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withSetting } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, replaceFile, Turns } from '@idunn/kernel';
-import { withSetting } from '@idunn/release';
 import type { CarriedAcme } from '@idunn/replication/packages';
 import type { DaemonContext } from '../context.ts';
 import { changeFleetFile } from './fleet-file.ts';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer } from '@idunn/client';
+import type { Plan, RegionSettings } from '@idunn/config';
 import { memberSocket } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { createRegion, type Region, type RegionView } from '@idunn/region';
-import type { Plan, RegionSettings } from '@idunn/release';
 import { createCopies, type ServiceStores } from '@idunn/replication/copies';
 import { createFileCopies, startCleanUp } from '@idunn/replication/file-copies';
 import {

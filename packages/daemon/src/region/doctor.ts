@@ -1,8 +1,8 @@
 import { access, constants } from 'node:fs/promises';
 import type { DoctorCheck } from '@idunn/client';
+import type { Fleet, RegionSettings } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
 import { KEYS } from '@idunn/region';
-import type { Fleet, RegionSettings } from '@idunn/release';
 import { bucketPolicy, RACE_AT_START } from '@idunn/replication/s3';
 import { confirmedApplicant } from './identity.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';

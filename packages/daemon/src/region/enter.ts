@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import type { RegionJoined, RegionRequest } from '@idunn/client';
+import { addressOf, type RegionSettings, regionAddress, regionSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
-import { addressOf, type RegionSettings, regionAddress, regionSettings } from '@idunn/release';
 import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
 import {
   createRegionKey,

@@ -1,5 +1,5 @@
 // Decides which bindings change, and how, when a service enters the region.
-import { type Binding, type BindingDocument, withSetting } from '@idunn/release';
+import { type Binding, type BindingDocument, withSetting } from '@idunn/config';
 
 interface Relations {
   readonly dependencies: readonly { readonly provider: string | null }[];

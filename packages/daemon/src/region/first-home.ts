@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { HomePort } from '@idunn/authority';
+import { isFromGit, PUSHED_ORIGIN } from '@idunn/config';
 import { betterFirstHome, type Region } from '@idunn/region';
-import { isFromGit, PUSHED_ORIGIN } from '@idunn/release';
 import { builtLast } from '../verify/dossier.ts';
 import type { RegionDeps } from './membership.ts';
 import { tell } from './news.ts';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type FleetDocument, parseFleet } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type FleetDocument, parseFleet } from '@idunn/release';
 import { rewriteFile } from './rewrite-file.ts';
 
 export interface FleetFileChange {

@@ -1,8 +1,8 @@
 // Who this machine is, by its hardware or by AWS.
 
+import type { RegionSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Applicant, MachineGroup } from '@idunn/region';
-import type { RegionSettings } from '@idunn/release';
 import {
   AutoScalingGroup,
   type AwsOptions,

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import type { EngineApi, HomePort, Requester } from '@idunn/authority';
 import type { DeepReadonly, RegionAnswer, RegionEventAnswer, RegionRequest, RouteMaintenance } from '@idunn/client';
+import type { RegionSettings } from '@idunn/config';
 import type { RegionTraffic } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
 import type { Region } from '@idunn/region';
-import type { RegionSettings } from '@idunn/release';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import type { PackageService } from '@idunn/replication/packages';
 import type { S3Bucket } from '@idunn/replication/s3';

@@ -1,8 +1,8 @@
 import type { ServiceRelations } from '@idunn/authority';
 import type { RegionRelations } from '@idunn/client';
+import { isStaticPlan, nodeOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import { type Claim, FORMAT_3 } from '@idunn/region';
-import { isStaticPlan, nodeOf } from '@idunn/release';
 import { keptManifest } from '@idunn/replication/packages';
 import { IDUNN } from './caller.ts';
 import type { RegionDeps, RegionMembership } from './membership.ts';

@@ -1,6 +1,6 @@
 // Derives the settings of the region's components on this machine.
 
-import type { BucketAccess } from '@idunn/release';
+import type { BucketAccess } from '@idunn/config';
 import type { BucketSettings } from '@idunn/replication/s3';
 import type { DaemonContext } from '../context.ts';
 

@@ -1,4 +1,5 @@
-import { dockerConfigOf, localPackages, type PackageSource } from '@idunn/release';
+import { dockerConfigOf } from '@idunn/config';
+import { localPackages, type PackageSource } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 
 /** Loads the registry driver on first use. Rereads its settings and logins for each transfer. */

@@ -1,17 +1,14 @@
 import { type ReleasesApi, whyNotPermitted } from '@idunn/authority';
 import type { PackageAnswer, PackageRequest } from '@idunn/client';
+import { type AnyPlan, FALLBACK_RECIPE, parsePackageName, REPOSITORY_FORM } from '@idunn/config';
 import { architecturesOf } from '@idunn/host';
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
-  type AnyPlan,
-  FALLBACK_RECIPE,
   makeReferrers,
   type OpenedPackage,
   orDiskRefusal,
   packRelease,
-  parsePackageName,
   pushPackage,
-  REPOSITORY_FORM,
   sourceRequest,
   type TransferProgress,
 } from '@idunn/release';

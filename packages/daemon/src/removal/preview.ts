@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { Removal } from '@idunn/client';
+import { serverStoreOf } from '@idunn/config';
 import { stateEntries } from '@idunn/drivers';
 import { backupDirectory } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { serverStoreOf } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { type DaemonContext, RECORDS } from '../context.ts';
 import type { Drivers } from '../drivers.ts';

@@ -1,5 +1,5 @@
 import { lastServed } from '@idunn/authority';
-import { type Plan, type StateContract, withoutServer } from '@idunn/release';
+import { type Plan, type StateContract, withoutServer } from '@idunn/config';
 import { listRecords, type RecordReader, readRecord, readServicePlan } from '../records.ts';
 
 /** Whether a target is removed or being removed. A removed target leaves only its commands' receipts. */

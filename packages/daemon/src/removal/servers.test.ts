@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { FleetReading } from '../fleet/fleet-source.ts';
 import { whyServerStays } from './servers.ts';
 

@@ -1,5 +1,5 @@
+import { type Plan, serverStoreOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type Plan, serverStoreOf } from '@idunn/release';
 import { backupOfServer } from '../fleet/apps.ts';
 import type { FleetReading } from '../fleet/fleet-source.ts';
 

@@ -6,8 +6,8 @@ import type {
   ReplayOrders,
   ReplayPort,
 } from '@idunn/authority';
+import { type Binding, type Plan, replayStartMs } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type Binding, type Plan, replayStartMs } from '@idunn/release';
 import type { RouteParts } from '../api/deps.ts';
 import { outputMask } from './mask.ts';
 import { chooseSample, countVisits, type SampledRequest, type VisitedPages } from './sample.ts';

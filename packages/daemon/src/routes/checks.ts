@@ -1,6 +1,6 @@
 import type { DoctorCheck } from '@idunn/client';
+import { compileRoute } from '@idunn/config';
 import { catalogue } from '@idunn/kernel';
-import { compileRoute } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { refusalOfAgent } from '../machines/refusals.ts';

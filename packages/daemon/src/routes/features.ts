@@ -1,5 +1,5 @@
+import { placesOfDrivers, type RouteContract, refusedCell, type TargetPlace } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { placesOfDrivers, type RouteContract, refusedCell, type TargetPlace } from '@idunn/release';
 
 /** Why a route does not support maintenance mode or an access log. `null` if it does. */
 export function whyUnsupported(

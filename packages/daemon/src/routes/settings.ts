@@ -1,10 +1,11 @@
 import { posix } from 'node:path';
 import { askedEntry, type HomePort, lastServed, type Requester } from '@idunn/authority';
 import type { RouteMaintenance } from '@idunn/client';
+import { compileRoute, errorPagesIn, type RouteContract } from '@idunn/config';
 import type { Sleep } from '@idunn/drivers';
 import type { WantedRouteSettings } from '@idunn/host';
 import { type Outcome, ok, type Refusal, refused, StoreFault } from '@idunn/kernel';
-import { compileRoute, createLanes, errorPagesIn, type RouteContract } from '@idunn/release';
+import { createLanes } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Hosts } from '../machines/hosts.ts';
 import { asRefused, notAttached, placesOfMachine } from '../machines/refusals.ts';

@@ -3,6 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest } from '@idunn/client';
+import { FALLBACK_RECIPE, isFromGit } from '@idunn/config';
 import {
   type AdditionOrder,
   addition,
@@ -26,7 +27,7 @@ import {
   type Turns,
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { FALLBACK_RECIPE, isFromGit, rewriteBinding, sourceRequest } from '@idunn/release';
+import { rewriteBinding, sourceRequest } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
 import { grantBinding, makeStateDirectories, recordGrant, resultOf } from '../new-service/add.ts';

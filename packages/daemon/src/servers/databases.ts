@@ -1,7 +1,7 @@
 // Observes the databases that a service runs: itself if it is a server, or else its project's containers.
 import type { DatabaseList } from '@idunn/client';
+import { type Plan, projectOf, SERVER_LOGIN, traitsOf } from '@idunn/config';
 import { type Outcome, ok, parseServer, SERVER_PASSWORD, SERVERS, type ServerProduct } from '@idunn/kernel';
-import { type Plan, projectOf, SERVER_LOGIN, traitsOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { runsServer } from '../exec/project-database.ts';
 import { serverStatus } from '../fleet/apps.ts';

@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { ServerList } from '@idunn/client';
+import { type BoundVariable, carriesLogin, serverStoreOf, slotsOfVariable, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BoundVariable, carriesLogin, serverStoreOf, slotsOfVariable, traitsOf } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import type { ApiReply } from '../api/serve.ts';
 import { receiptAnswerOf } from '../api/views.ts';

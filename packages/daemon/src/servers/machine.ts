@@ -1,9 +1,9 @@
 // What a new server needs from the machine of its app.
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { type Binding, refusedCell } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, refusedCell } from '@idunn/release';
 import { prepareMachines } from '../machines/prepare.ts';
 import { notAttached, placesOfMachine } from '../machines/refusals.ts';
 import type { DraftDeps } from '../new-service/draft.ts';

@@ -1,7 +1,5 @@
 // What `idunn add` writes into a lone Dockerfile's binding, and what it shows for a compose file. Pure.
 import type { AddServerRequest } from '@idunn/client';
-import { partNamed } from '@idunn/init';
-import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import {
   type Binding,
   type BindingDocument,
@@ -9,7 +7,9 @@ import {
   passwordVariableOf,
   serverContainer,
   withSetting,
-} from '@idunn/release';
+} from '@idunn/config';
+import { partNamed } from '@idunn/init';
+import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import { tomlOf } from '../domains/edit.ts';
 
 /** Outside a project, MariaDB has the version of the machine's package. */

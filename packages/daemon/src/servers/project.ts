@@ -1,8 +1,9 @@
 // `idunn add` for a Compose project. The server is a container of the project, so its next deployment starts it.
 import type { Requester } from '@idunn/authority';
 import type { AddServerRequest, ServerAdded } from '@idunn/client';
+import { type BindingDocument, passwordVariableOf, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
-import { type BindingDocument, passwordVariableOf, projectOf, rewriteBinding } from '@idunn/release';
+import { rewriteBinding } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { runsServer } from '../exec/project-database.ts';
 import { recordGrant } from '../new-service/add.ts';

@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeSettingsRequest, SettingsSection } from '@idunn/client';
+import { type Binding, type BindingDocument, faultsOf } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type Binding, type BindingDocument, faultsOf } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { notesFor } from './notes.ts';

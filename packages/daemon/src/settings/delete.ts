@@ -1,8 +1,8 @@
 // Deletes an app as `idunn remove --with-parts` does, and then its bindings. After a crash, a repeat finishes it.
 import { dirname, join } from 'node:path';
 import type { Requester } from '@idunn/authority';
+import type { Binding, BindingDocument } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, replaceFile, risingId } from '@idunn/kernel';
-import type { Binding, BindingDocument } from '@idunn/release';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { ApiReply } from '../api/serve.ts';
 import { othersThan } from '../domains/apply.ts';

@@ -1,7 +1,7 @@
 // Says what a change of settings will do, before it is saved. Pure.
 import type { ChangeSettingsRequest } from '@idunn/client';
 import { bytes, dateTimeOf, plural } from '@idunn/client/words';
-import { type Binding, type Fleet, nextTime } from '@idunn/release';
+import { type Binding, type Fleet, nextTime } from '@idunn/config';
 import { backupSettings, scheduledSettings } from '../backups/settings.ts';
 import { machineReach } from '../page/machine-reach.ts';
 

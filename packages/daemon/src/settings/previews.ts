@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ChangeSettingsRequest } from '@idunn/client';
+import { type Binding, fleetOn } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Binding, fleetOn } from '@idunn/release';
 import { ensureAuthority } from '../domains/authority.ts';
 import { dnsChecker } from '../domains/list.ts';
 import { addressOf, whyCaughtByOther, whySameSite } from '../previews/address.ts';

@@ -1,8 +1,8 @@
 // What a form of the page and `idunn edit` share: the check for a stale edit, the plan, and the saving.
 import type { Requester } from '@idunn/authority';
 import type { SettingsChange } from '@idunn/client';
+import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/release';
 import type { ApiReply } from '../api/serve.ts';
 import { applyEdit, type SavedBinding } from '../domains/apply.ts';
 import { tomlOf } from '../domains/edit.ts';

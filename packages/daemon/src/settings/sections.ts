@@ -8,7 +8,7 @@ import {
   PUSHED_ORIGIN,
   placesOfBinding,
   refusedCell,
-} from '@idunn/release';
+} from '@idunn/config';
 import { MACHINE } from '../machine.ts';
 import { machineReach } from '../page/machine-reach.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type BindingDocument, parseBinding } from '@idunn/release';
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import { bringsUnsafeScrub } from './previews.ts';
 import { refusedIfStale } from './save.ts';
 import { lockedSections } from './sections.ts';

@@ -1,6 +1,6 @@
 import type { ServiceSettings } from '@idunn/client';
+import { type AnyPlan, type Binding, isStaticPlan, PUSHED_ORIGIN, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok } from '@idunn/kernel';
-import { type AnyPlan, type Binding, isStaticPlan, PUSHED_ORIGIN, projectOf } from '@idunn/release';
 import { backupSettings, scheduledSettings } from '../backups/settings.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { isCovered } from '../offsite/settings.ts';

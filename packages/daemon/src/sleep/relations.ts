@@ -1,4 +1,4 @@
-import { type Binding, type Fleet, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/release';
+import { type Binding, type Fleet, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/config';
 import type { PlannedNode } from '../graph/admitted.ts';
 import type { SleepRelations } from './decide.ts';
 

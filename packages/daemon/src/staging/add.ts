@@ -2,9 +2,9 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isClusterBinding, isFromGit, serverStoreOf } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
-import { isClusterBinding, isFromGit, serverStoreOf } from '@idunn/release';
 import { serverOfStore } from '../fleet/apps.ts';
 import { shownName } from '../move/view.ts';
 import { grantBinding } from '../new-service/add.ts';

@@ -1,7 +1,7 @@
 // Both ends of a copy between two fleets. The command carries the scrubbed bytes, so the daemons never meet.
 import { Readable } from 'node:stream';
+import type { Binding } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { asRefused } from '../machines/refusals.ts';
 import { namesScrub, replaceData } from './copy.ts';

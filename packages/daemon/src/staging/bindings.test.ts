@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import { serverBinding } from '@idunn/init';
-import { type BindingDocument, parseBinding } from '@idunn/release';
 import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
 import { stagingOrder } from './bindings.ts';
 import { whyOtherBuild } from './differences.ts';

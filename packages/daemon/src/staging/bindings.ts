@@ -1,6 +1,7 @@
 // A staging's bindings are a preview's, without the confinement: its code is reviewed, and its build goes live. Pure.
+
+import { type Binding, type BindingDocument, isStaticBinding, serverStoreOf } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import { type Binding, type BindingDocument, isStaticBinding, serverStoreOf } from '@idunn/release';
 import { type BindingCopy, mapValues, type PreviewOrder, pick, unlessEmpty } from '../previews/bindings.ts';
 import type { PreviewMember } from '../previews/record.ts';
 import type { SecretSource } from '../previews/variables.ts';

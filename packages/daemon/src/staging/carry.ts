@@ -1,8 +1,8 @@
 // Brings a commit from one service to another, and a build from one machine to another. Both are safe to repeat.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/release';
 import type { PushParts } from '../api/push-routes.ts';
 import { shownName } from '../move/view.ts';
 import { pushParts } from '../pushes.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { StagingEvent, StagingRequest } from '@idunn/client';
+import { isFromGit } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { isFromGit } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';
 import { asRefused } from '../machines/refusals.ts';

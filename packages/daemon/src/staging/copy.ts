@@ -1,8 +1,8 @@
 // Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
 
 import type { Readable } from 'node:stream';
+import { type Binding, isFromGit, isStaticPlan, type StateContract } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import { type Binding, isFromGit, isStaticPlan, type StateContract } from '@idunn/release';
 import { backupSettings } from '../backups/settings.ts';
 import { partsWithData } from '../fleet/apps.ts';
 import { resultOf } from '../new-service/add.ts';

@@ -1,4 +1,4 @@
-import { type AnyPlan, projectOf } from '@idunn/release';
+import { type AnyPlan, projectOf } from '@idunn/config';
 
 export interface PromotionSide {
   /** Those of the binding's build steps, with a digest for each secret. That of a command is `null`, and fits any. */

@@ -1,5 +1,5 @@
 import { isSamePlan } from '@idunn/authority';
-import type { AnyPlan } from '@idunn/release';
+import type { AnyPlan } from '@idunn/config';
 import type { RecordReader } from '../records.ts';
 import { builtLast } from '../verify/dossier.ts';
 

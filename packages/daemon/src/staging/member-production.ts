@@ -1,8 +1,9 @@
 // Both ends of the calls by which a staging reaches its production on another member of the region.
 // Each is one line of JSON, and for a build then its archive. Only members can make them, so they are not in the API.
 import { requestOf } from '@idunn/client';
+import { PREBUILT_LIMIT_BYTES } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { PREBUILT_LIMIT_BYTES, packArchive, withArrivedRelease } from '@idunn/release';
+import { packArchive, withArrivedRelease } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import type { ApiParts } from '../api/deps.ts';
 import type { PushParts } from '../api/push-routes.ts';

@@ -1,9 +1,9 @@
 // Production's side of a promotion and a copy, on the daemon that runs it.
 import type { Readable } from 'node:stream';
 import { lastServed } from '@idunn/authority';
+import type { Binding } from '@idunn/config';
 import { openScrubbed, type ScrubOrder } from '@idunn/host';
 import { digestJson, type Outcome, ok, refused } from '@idunn/kernel';
-import type { Binding } from '@idunn/release';
 import { BackupKeeper } from '../backups/manager.ts';
 import { resultOf } from '../new-service/add.ts';
 import { restoredElsewhere } from '../offsite/markers.ts';

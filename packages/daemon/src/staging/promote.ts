@@ -1,6 +1,8 @@
 // Deploys the build that serves in staging to production. The deployment itself is an ordinary one.
+
+import { type AnyPlan, type Binding, isFromGit } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type AnyPlan, type Binding, isFromGit, sourceRequest } from '@idunn/release';
+import { sourceRequest } from '@idunn/release';
 import { sharesSource } from '../previews/bindings.ts';
 import { hasNoRepository } from '../project-binding/stage.ts';
 import { readRecord } from '../records.ts';

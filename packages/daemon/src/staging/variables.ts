@@ -1,5 +1,5 @@
 // Unlike a preview, a staging has a network. So no variable may lead it to a server or a directory of production. Pure.
-import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/release';
+import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/config';
 import { movedToRoot } from '../variables/moved-root.ts';
 import { settingOf } from '../variables/settings.ts';
 

@@ -3,9 +3,9 @@
 import type { Readable } from 'node:stream';
 import type { Requester } from '@idunn/authority';
 import type { StagingEvent, StagingRequest } from '@idunn/client';
+import type { AnyPlan, Binding, BindingDocument, SealedRelease } from '@idunn/config';
 import type { ScrubOrder } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, risingId } from '@idunn/kernel';
-import type { AnyPlan, Binding, BindingDocument, SealedRelease } from '@idunn/release';
 import { checkCommand } from '../api/ending-routes.ts';
 import type { PreviewDeps } from '../previews/deps.ts';
 import type { PromotionSide } from './differences.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { TenantSocket } from '@idunn/config';
 import { type RecordStore, refusal, refused } from '@idunn/kernel';
-import type { TenantSocket } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';

@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { DoctorCheck } from '@idunn/client';
+import type { TenantSocket } from '@idunn/config';
 import { PathTrust } from '@idunn/kernel/ownership';
-import { groupOf, type TenantSocket } from '@idunn/release';
+import { groupOf } from '@idunn/release';
 import type { FastifyInstance } from 'fastify';
 import { listenForRole } from '../sockets.ts';
 import { type TenantContext, tenantGate } from './gate.ts';

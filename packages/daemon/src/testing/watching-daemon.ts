@@ -1,6 +1,6 @@
 // The daemon's real watch, replay, restart and advice on variables, around an engine that has simulated ports.
 import type { Command, EngineApi, EnginePorts } from '@idunn/authority';
-import { type BindingDocument, explicitWaits } from '@idunn/release';
+import { type BindingDocument, explicitWaits } from '@idunn/config';
 import type { ApiParts } from '../api/deps.ts';
 import { submitRestart } from '../api/restart.ts';
 import type { DaemonContext } from '../context.ts';

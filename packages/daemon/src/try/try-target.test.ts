@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Binding } from '@idunn/release';
+import type { Binding } from '@idunn/config';
 import { whyNotTried } from './try-target.ts';
 
 function why(source: object, { tenant = 'local', isHere = true } = {}): string | undefined {

@@ -1,7 +1,8 @@
 import { type EngineApi, type Requester, whySourceRevoked } from '@idunn/authority';
 import { type ObservedRun, type RefusalAnswer, type TrialObservation, type TryRequest } from '@idunn/client';
+import { type AnyPlan, type Binding, isFromGit, isStaticPlan } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, type Binding, isFromGit, isStaticPlan, type ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';

@@ -1,5 +1,5 @@
+import { type Binding, type Fleet, sitePlaces } from '@idunn/config';
 import type { BoundPlace } from '@idunn/host';
-import { type Binding, type Fleet, sitePlaces } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { DiskSurveys } from './disk-surveys.ts';

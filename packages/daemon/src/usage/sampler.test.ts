@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MachineSilent, type ServingTarget } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import type { MachineUsage } from '@idunn/host';
-import type { StateContract } from '@idunn/release';
 import { usedBetween } from './sample.ts';
 import { Sampler } from './sampler.ts';
 import { UsageStore } from './store.ts';

@@ -1,7 +1,7 @@
 import type { ChangeVariablesRequest } from '@idunn/client';
+import type { Binding } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { parseEnvFile } from '@idunn/kernel/env-file';
-import type { Binding } from '@idunn/release';
 import { changeVariablesRequest } from '@idunn/schemas';
 import { writtenFor } from './settings.ts';
 

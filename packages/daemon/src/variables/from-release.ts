@@ -1,7 +1,7 @@
 import { blankTarget, chooseRelease } from '@idunn/authority';
 import type { ChangeVariablesRequest } from '@idunn/client';
+import type { WrittenVariable } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { WrittenVariable } from '@idunn/release';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBinding } from '@idunn/release';
+import { parseBinding } from '@idunn/config';
 import type { FastifyRequest } from 'fastify';
 import { type ApiVisitor, isSession, visitors } from '../api/requester.ts';
 import { readEnvText } from './env-text.ts';

@@ -1,7 +1,7 @@
 // A session of the page may change what only the app reads. All else stays with the operator's command line.
 import type { ChangeVariablesRequest } from '@idunn/client';
+import { type Binding, boundSecrets, type WrittenVariable } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type Binding, boundSecrets, type WrittenVariable } from '@idunn/release';
 import { machineGrantsOf } from '../project-binding/machine-grants.ts';
 import { boundTo, settingOf, writtenFor } from './settings.ts';
 

@@ -1,4 +1,4 @@
-import type { Binding } from '@idunn/release';
+import type { Binding } from '@idunn/config';
 import { settingOf } from './settings.ts';
 
 /** The variables whose text names a path in the data directory `from`, each with that path in `to`. */

@@ -1,4 +1,4 @@
-import { type BindingDocument, boundPostgres } from '@idunn/release';
+import { type BindingDocument, boundPostgres } from '@idunn/config';
 import type { DaemonContext } from '../context.ts';
 import { recordedState } from '../removal/records.ts';
 

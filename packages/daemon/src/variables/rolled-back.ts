@@ -1,6 +1,6 @@
 // A rollback starts a release with its old variables, and leaves the binding as it is. So the next start undoes that.
 import { type Admission, admissionsOf } from '@idunn/authority';
-import type { Binding, Plan } from '@idunn/release';
+import type { Binding, Plan } from '@idunn/config';
 import type { DaemonContext } from '../context.ts';
 import { readRecord, readServicePlan } from '../records.ts';
 import { listVariables } from './settings.ts';

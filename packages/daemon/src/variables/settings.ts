@@ -1,6 +1,4 @@
 import type { ChangeVariablesRequest, VariableList, VariableSetting } from '@idunn/client';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { SECRET_NAME } from '@idunn/kernel/text';
 import {
   type Binding,
   type BoundVariable,
@@ -8,7 +6,9 @@ import {
   type Plan,
   slotsOfVariable,
   type WrittenVariable,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { SECRET_NAME } from '@idunn/kernel/text';
 
 export const boundTo = ({ environment }: Binding, name: string): BoundVariable | null =>
   Object.hasOwn(environment, name) ? (environment[name] ?? null) : null;

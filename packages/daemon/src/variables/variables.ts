@@ -1,21 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { askedEntry, keyOf, onDuty, type Requester } from '@idunn/authority';
 import type { VariableChanges } from '@idunn/client';
-import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
 import {
   type BindingDocument,
   carriesLogin,
-  createLanes,
   isAlwaysGiven,
   isStaticBinding,
   type Plan,
   parseBinding,
   pinnedRef,
-  type ReleaseService,
-  rewriteBinding,
   withVariable,
   withWorkloadText,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { createLanes, type ReleaseService, rewriteBinding } from '@idunn/release';
 import type { ApiParts, VariableParts } from '../api/deps.ts';
 import type { DaemonContext } from '../context.ts';
 import { asRefused } from '../machines/refusals.ts';

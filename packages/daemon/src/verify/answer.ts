@@ -1,8 +1,8 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { DeepReadonly, DossierAnswer } from '@idunn/client';
+import type { SealedRelease } from '@idunn/config';
 import { type Outcome, ok, type Timers, unknown, within } from '@idunn/kernel';
 import { mainProcess } from '@idunn/readiness';
-import type { SealedRelease } from '@idunn/release';
 import type { Drivers } from '../drivers.ts';
 import { asRefused } from '../machines/refusals.ts';
 import type { Dossier } from './dossier.ts';

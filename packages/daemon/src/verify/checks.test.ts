@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import {
   absent,
   type Digest,
@@ -14,7 +15,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AuditCheck, Plan } from '@idunn/release';
+import type { AuditCheck } from '@idunn/release';
 import { admittedView, INCARNATION } from '../testing/fake-deps.ts';
 import { authorityChecks, readyCheck } from './authorities.ts';
 import type { Dossier } from './dossier.ts';

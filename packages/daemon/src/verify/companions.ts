@@ -1,5 +1,6 @@
+import { companionLaunch } from '@idunn/config';
 import type { ReleaseFindings } from '@idunn/host';
-import { type AuditCheck, companionLaunch, sealedProgram } from '@idunn/release';
+import { type AuditCheck, sealedProgram } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
 /** Compares each companion, as the host has observed it, with the seal (I2). */

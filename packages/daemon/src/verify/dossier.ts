@@ -1,6 +1,6 @@
 import { flipsOf, isFurther, keyOf, lastServed, type RecordOf, type TargetRecord } from '@idunn/authority';
+import type { AnyPlan, Plan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { AnyPlan, Plan } from '@idunn/release';
 import { type RecordReader, readRecord, readServicePlan, readStaticPlan } from '../records.ts';
 
 type Admitted = NonNullable<TargetRecord['admitted']>;

@@ -1,5 +1,6 @@
 import type { SiteFlip, SitePort, StaticView } from '@idunn/authority';
-import type { AuditCheck, StaticPlan } from '@idunn/release';
+import type { StaticPlan } from '@idunn/config';
+import type { AuditCheck } from '@idunn/release';
 
 /** Checks how a static site is served: its directory, its symlink and its route. */
 export async function siteChecks(

@@ -1,6 +1,7 @@
+import { type AnyPlan, FALLBACK_RECIPE } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
-import type { AnyPlan, AuditCheck, SourcePort } from '@idunn/release';
-import { FALLBACK_RECIPE, INSTALLED_ORIGIN } from '@idunn/release';
+import type { AuditCheck, SourcePort } from '@idunn/release';
+import { INSTALLED_ORIGIN } from '@idunn/release';
 
 /** Reads the commit again from its origin, and derives tree and recipe from it. */
 export async function sourceChecks(

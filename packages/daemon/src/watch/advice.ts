@@ -1,6 +1,6 @@
 import { rollingBack, rollingBackWithData } from '@idunn/authority';
+import { codeVersionOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import { codeVersionOf } from '@idunn/release';
 import { takingVariables } from '../variables/rolled-back.ts';
 import { backupBefore, breakOf, mayBeMigrated, type OldVersionTrial, type WayBack } from './obstacles.ts';
 import type { Advice, NamedVersion, ServedVersion, Watch } from './record.ts';

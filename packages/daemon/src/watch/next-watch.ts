@@ -1,5 +1,5 @@
 import { type Admission, admissionsOf, type TargetRecord } from '@idunn/authority';
-import { codeVersionOf, differsOnlyInDomains } from '@idunn/release';
+import { codeVersionOf, differsOnlyInDomains } from '@idunn/config';
 import { readPlans, readRecord } from '../records.ts';
 import { NO_FINDINGS, type ServedVersion, type Watch } from './record.ts';
 import { withNextVersion } from './versions.ts';

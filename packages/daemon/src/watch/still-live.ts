@@ -1,5 +1,5 @@
 import { admissionsOf, type TargetRecord } from '@idunn/authority';
-import { differsOnlyInDomains } from '@idunn/release';
+import { differsOnlyInDomains } from '@idunn/config';
 import { readPlans } from '../records.ts';
 
 /** Whether what this transaction deployed is still the newest version, perhaps with other domains or a password. */

@@ -1,6 +1,6 @@
 // Which of a service's recent versions were good. All lists have the latest version first.
 import { lastGoodVersion } from '@idunn/authority';
-import { codeVersionOf } from '@idunn/release';
+import { codeVersionOf } from '@idunn/config';
 import { ErrorComparison } from './comparison.ts';
 import {
   countPages,

@@ -1,6 +1,6 @@
 import { type Admission, currentVersion } from '@idunn/authority';
+import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/config';
 import type { Digest, Refusal } from '@idunn/kernel';
-import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { runsAlike } from '../api/restart.ts';
 import { readTargets } from '../api/status.ts';

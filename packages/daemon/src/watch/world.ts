@@ -1,6 +1,6 @@
 import { keyOf, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
+import { explicitWaits } from '@idunn/config';
 import { messageOf, ok, risingId } from '@idunn/kernel';
-import { explicitWaits } from '@idunn/release';
 import type { ApiParts } from '../api/deps.ts';
 import { checkCommand } from '../api/ending-routes.ts';
 import { readTargets } from '../api/status.ts';

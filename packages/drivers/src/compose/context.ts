@@ -1,5 +1,5 @@
+import type { Directories, LaunchContract } from '@idunn/config';
 import type { Clock, Digest, Ids, Timers } from '@idunn/kernel';
-import type { Directories, LaunchContract } from '@idunn/release';
 import type { ContainerEngine } from '../runtime/containers/engine.ts';
 import type { InBackground } from '../system/background/background.ts';
 import type { SecretSources } from '../system/secrets/gather.ts';

@@ -1,6 +1,6 @@
 // Where a project lies on the disk, and what it is called in the engine.
 import { join, relative } from 'node:path';
-import { PROJECT_STORE, type StateContract } from '@idunn/release';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import type { ComposeContext } from './context.ts';
 
 /** The labels of everything that Idunn makes in the engine for a project. */

@@ -1,6 +1,8 @@
 // What the parts of the Compose driver offer each other.
+
+import type { HealthContract, LaunchContract, StateContract } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { HealthContract, LaunchContract, ReleaseProgress, StateContract } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext, ProjectRelease } from './context.ts';
 import type { ComposeModel } from './model.ts';
 import type { ProjectPlacement } from './names.ts';

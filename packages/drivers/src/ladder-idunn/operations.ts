@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Answer, Client, RefusalAnswer, TargetStatus } from '@idunn/client';
+import { serverStoreOf } from '@idunn/config';
 import {
   absent,
   type Clock,
@@ -19,7 +20,6 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { DataReplacement, ReleaseOperations, RolloutEnd, RolloutProgress, Workload } from '@idunn/ladder';
-import { serverStoreOf } from '@idunn/release';
 import { followRollout } from './rollout.ts';
 
 /** How long an authorization that a promotion signs may be planned by. */

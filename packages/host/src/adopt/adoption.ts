@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RehearsalRequest, WorkloadPort } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import {
   type BackupDriver,
   type ForeignStore,
@@ -12,7 +13,6 @@ import {
   withOriginals,
 } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { prepareBackupDirectory } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
 

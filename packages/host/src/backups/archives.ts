@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { StateContract, StateStore } from '@idunn/config';
 import {
   type BackupFacts,
   type BackupFile,
@@ -11,7 +12,6 @@ import {
   syncDirectory,
 } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { StateContract, StateStore } from '@idunn/release';
 
 type ArchiveContext = { readonly timers: Timers; readonly signal?: AbortSignal };
 

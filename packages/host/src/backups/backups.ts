@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
+import type { Directories } from '@idunn/config';
 import {
   assembleBackup,
   type BackupDriver,
@@ -25,7 +26,6 @@ import {
   type TakeRequest,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { type Directories } from '@idunn/release';
 import { type HostOptions } from '../options.ts';
 import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
 

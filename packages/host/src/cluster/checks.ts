@@ -1,6 +1,6 @@
+import type { ClusterSettings } from '@idunn/config';
 import { ApiTransport, clusterRole, messageIn, ROLE_RULES, readKubeconfig } from '@idunn/drivers/kubernetes';
 import { messageOf, sideBySide, type Timers } from '@idunn/kernel';
-import type { ClusterSettings } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 
 /** From Kubernetes 1.30 on, a pod can sleep before it stops without a program for that in its image. */

@@ -3,9 +3,9 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { SealedRelease } from '@idunn/config';
 import type { PushedImage } from '@idunn/drivers/registry';
 import { digestBytes, ok } from '@idunn/kernel';
-import type { SealedRelease } from '@idunn/release';
 import { ClusterImages } from './images.ts';
 
 test('I11: a push knows only its target’s layers, and reads another target’s record once', async (t) => {

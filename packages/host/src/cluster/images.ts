@@ -1,20 +1,22 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import type { ImageOrder, LayerFile, PushedImage } from '@idunn/drivers/registry';
-import { type Digest, isDigest, type Outcome, ok, Turns } from '@idunn/kernel';
 import {
   type Directories,
   IMAGE_LAYERS,
   inLocalContainer,
   isBuiltImage,
-  jsonOf,
   type LaunchContract,
-  type OpenRegistry,
   packagedOf,
+  type SealedArtifact,
+} from '@idunn/config';
+import type { ImageOrder, LayerFile, PushedImage } from '@idunn/drivers/registry';
+import { type Digest, isDigest, type Outcome, ok, Turns } from '@idunn/kernel';
+import {
+  jsonOf,
+  type OpenRegistry,
   type ReleasePort,
   releaseDirectory,
-  type SealedArtifact,
   writeDurably,
   wrongArchitecture,
 } from '@idunn/release';

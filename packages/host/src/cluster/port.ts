@@ -1,6 +1,6 @@
 import type { MachineLink } from '@idunn/authority';
+import type { ClusterSettings, RouteContract } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { ClusterSettings, RouteContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 import type { Host } from '../host.ts';
 import type { HostOptions } from '../options.ts';

@@ -1,6 +1,6 @@
+import { type StateContract, traitsOf } from '@idunn/config';
 import { type ClusterContext, checkAddresses } from '@idunn/drivers/kubernetes';
 import { type Refusal, refused } from '@idunn/kernel';
-import { type StateContract, traitsOf } from '@idunn/release';
 import type { Host, LocalHost } from '../host.ts';
 
 /** Keeps rehearsals and psql on the daemon's machine, and refuses early a server that pods cannot reach. */

@@ -1,3 +1,4 @@
+import { inLocalContainer } from '@idunn/config';
 import {
   type InBackground,
   type ServerStores,
@@ -6,7 +7,6 @@ import {
   type TrialStartRequest,
 } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
-import { inLocalContainer } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';
 

@@ -1,8 +1,8 @@
 // Attends the activations of Compose projects. The daemon signs their presence, so no key enters a container.
 import { bad, good, type ProbeResult, probeAddress, type SetFinding } from '@idunn/attendant/sets';
+import type { HealthContract } from '@idunn/config';
 import type { NotedAddress, ProjectDriver, ProjectHandle } from '@idunn/drivers/compose';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { HealthContract } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import { type Attendance, createSignedChannel, type SignedChannel } from '../runtime/signed-channel.ts';
 

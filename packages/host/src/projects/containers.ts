@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { WorkloadPort } from '@idunn/authority';
+import { projectOf } from '@idunn/config';
 import type * as ComposeDriver from '@idunn/drivers/compose';
-import { projectOf } from '@idunn/release';
 import type { ExecPort } from '../exec/port.ts';
 import type { HostOptions } from '../options.ts';
 import type { LoadedProjects, Projects } from './projects.ts';

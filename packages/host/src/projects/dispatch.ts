@@ -8,10 +8,10 @@ import type {
   WorkloadHandle,
   WorkloadPort,
 } from '@idunn/authority';
+import { projectOf } from '@idunn/config';
 import type { WorkloadDriverOptions } from '@idunn/drivers';
 import { absent, type Evidence, ok, seen } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { projectOf } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { HostRouter } from '../routes/router.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
+import { isStaticPlan, projectImagesDirectory, projectOf } from '@idunn/config';
 import type { ProjectImages } from '@idunn/drivers/compose';
 import { messageOf } from '@idunn/kernel';
-import { isStaticPlan, projectImagesDirectory, projectOf, type ReleaseService, type RunnerPort } from '@idunn/release';
+import type { ReleaseService, RunnerPort } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from './projects.ts';
 

@@ -1,8 +1,8 @@
 // Serves the published TCP ports of Compose projects, each as a route of the built-in router.
 import type { RouteMember } from '@idunn/authority';
+import type { PublishedPort, RouteContract } from '@idunn/config';
 import type { PortRoutes } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { PublishedPort, RouteContract } from '@idunn/release';
 import type { HostRouter } from '../routes/router.ts';
 
 /** The member of each such route. A container outlives activations, and so do the connections to it. */

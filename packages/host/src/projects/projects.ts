@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { visitorProgram } from '@idunn/attendant';
+import { dockerConfigOf } from '@idunn/config';
 import { findBubblewrap, type InBackground } from '@idunn/drivers';
 import type * as ComposeDriver from '@idunn/drivers/compose';
-import { dockerConfigOf, releaseDirectory } from '@idunn/release';
+import { releaseDirectory } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 
 export interface LoadedProjects {

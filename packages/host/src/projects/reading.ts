@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { PROJECT_ARTIFACTS, PROJECT_STORE } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import { PROJECT_ARTIFACTS, PROJECT_STORE, type ProjectPort, stagePaths, stagesDirectory } from '@idunn/release';
+import { type ProjectPort, stagePaths, stagesDirectory } from '@idunn/release';
 import type { Projects } from './projects.ts';
 
 /** Lets the planner have a staged tree read by this machine's Compose. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RouteMember, RoutePort } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { type ContainerMembers, withContainers } from './route.ts';
 
 test('a route that was staged before the start is published with the container’s address', async () => {

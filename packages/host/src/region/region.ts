@@ -1,6 +1,7 @@
+import type { AnyPlan } from '@idunn/config';
 import type { AcmeDriver } from '@idunn/drivers';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
-import type { AnyPlan, ReleaseMover } from '@idunn/release';
+import type { ReleaseMover } from '@idunn/release';
 import type { AssembleBackup } from '../backups/port.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import { releaseStrayRouter } from './stray-router.ts';

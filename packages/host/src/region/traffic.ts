@@ -1,3 +1,4 @@
+import type { MovableRoute, RouteContract } from '@idunn/config';
 import {
   type DaemonLink,
   dialDaemon,
@@ -7,7 +8,6 @@ import {
 } from '@idunn/drivers';
 import { type Digest, type Evidence, type Outcome, ok, seen, type Timers, unknown } from '@idunn/kernel';
 import type { Edge, Traffic } from '@idunn/region';
-import type { MovableRoute, RouteContract } from '@idunn/release';
 
 export interface TrafficOptions {
   readonly router: Pick<RouterDriver, 'region' | 'subscribe'>;

@@ -4,8 +4,8 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import type { AnyPlan, SealedRelease } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
-import type { AnyPlan, SealedRelease } from '@idunn/release';
 import { architecturesOf } from './architecture.ts';
 
 const elf = (machine: number): string => `${'\u007fELF'.padEnd(18, '\0')}${String.fromCodePoint(machine)}\0`;

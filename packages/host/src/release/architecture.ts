@@ -1,18 +1,8 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type AnyPlan, namedBuild, packagedOf, podContractOf, projectOf, type SealedRelease } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import {
-  type AnyPlan,
-  heldPackage,
-  namedBuild,
-  packagedOf,
-  podContractOf,
-  projectOf,
-  type ReleasePort,
-  releaseDirectory,
-  type SealedRelease,
-  wrongArchitecture,
-} from '@idunn/release';
+import { heldPackage, type ReleasePort, releaseDirectory, wrongArchitecture } from '@idunn/release';
 
 /** The values of `e_machine` in an ELF header, for the CPUs that Idunn runs on. */
 const ELF_MACHINES: Readonly<Record<number, string>> = { 62: 'x64', 183: 'arm64' };

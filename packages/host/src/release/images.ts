@@ -1,12 +1,6 @@
+import { type AnyPlan, containerOf, inLocalContainer, podContractOf, projectOf } from '@idunn/config';
 import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
-import {
-  type AnyPlan,
-  containerOf,
-  inLocalContainer,
-  podContractOf,
-  projectOf,
-  type ReleasePort,
-} from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import type { Containers } from '../runtime/containers.ts';
 
 const REHEARSED_HERE = 'Idunn rehearses a service with a database in a container on its own machine.';

@@ -1,7 +1,7 @@
+import type { AnyPlan } from '@idunn/config';
 import { createSandboxFinder, findBubblewrap, publicSigner, withBuildLogs } from '@idunn/drivers';
 import { type Clock, type Digest, type Outcome, ok, ownUser, unknown } from '@idunn/kernel';
 import {
-  type AnyPlan,
   createDigestMemo,
   createHost,
   createLocalReleaseService,

@@ -1,5 +1,5 @@
+import type { Bar, HostQuestions, ListenAddress } from '@idunn/config';
 import { barTo, type Carrier, carrierFor, type RouteDispatch } from '@idunn/drivers';
-import type { Bar, HostQuestions, ListenAddress } from '@idunn/release';
 import type { HostRouter } from './router.ts';
 
 /** What keeps a route from an address. Its own driver does not, nor the one that gives the route up at the stage. */

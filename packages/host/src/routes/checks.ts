@@ -1,6 +1,6 @@
+import { addressName } from '@idunn/config';
 import type { FileServer } from '@idunn/drivers';
 import type { FirewallKeeper } from '@idunn/drivers/firewall';
-import { addressName } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 import type { HostRouter } from './router.ts';
 

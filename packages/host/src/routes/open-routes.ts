@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { HostQuestions, ListenAddress } from '@idunn/config';
 import {
   createAcmeDriver,
   createSiteDriver,
@@ -10,7 +11,7 @@ import {
   SiteRoutes,
 } from '@idunn/drivers';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { DigestMemo, HostQuestions, ListenAddress } from '@idunn/release';
+import type { DigestMemo } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
 import { barFor } from './bar.ts';

@@ -1,6 +1,6 @@
+import type { RouteContract } from '@idunn/config';
 import type { AccessBatches, AccessChoice, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
 import type { Digest, Outcome, SealedBox } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 
 /** Reads what carries a machine's traffic. It changes nothing. */

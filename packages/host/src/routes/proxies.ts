@@ -1,4 +1,5 @@
 import type { RoutePort } from '@idunn/authority';
+import { haproxyOf, NGINX_DEFAULTS, type RouteContract } from '@idunn/config';
 import {
   carrierFor,
   createRouteDispatch,
@@ -11,7 +12,6 @@ import {
   usedProxies,
 } from '@idunn/drivers';
 import type { Timers } from '@idunn/kernel';
-import { haproxyOf, NGINX_DEFAULTS, type RouteContract } from '@idunn/release';
 import type { HostOptions, HostSettings } from '../options.ts';
 
 /** Each method imports its driver when it is called, so a fleet without that proxy loads none of it. */

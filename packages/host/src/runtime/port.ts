@@ -1,3 +1,4 @@
+import type { Directories, MachineManager, Plan } from '@idunn/config';
 import type {
   BubblewrapRunnerOptions,
   CopySandbox,
@@ -10,7 +11,7 @@ import type {
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { DigestMemo, Directories, LocalReleaseOptions, MachineManager, Plan, RunnerPort } from '@idunn/release';
+import type { DigestMemo, LocalReleaseOptions, RunnerPort } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from '../projects/projects.ts';
 import type { Containers } from './containers.ts';

@@ -1,10 +1,10 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Directories } from '@idunn/config';
 import { createSandboxFinder, findProgram } from '@idunn/drivers';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
-import type { Directories } from '@idunn/release';
 import { openLinuxRuntime } from '../runtime/linux.ts';
 import type { AgentCheck, HostSystem, SystemEnvironment } from './port.ts';
 import { userUnits } from './units.ts';

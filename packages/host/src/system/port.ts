@@ -1,5 +1,5 @@
+import type { Directories } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { Directories } from '@idunn/release';
 import type { Runtime, RuntimeContext } from '../runtime/port.ts';
 
 /** All that differs between Linux and Windows. It can be used before a host is open. */

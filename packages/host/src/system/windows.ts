@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { release, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Directories } from '@idunn/config';
 import {
   checkTasksOff,
   createWindowsDriver,
@@ -16,7 +17,6 @@ import {
 } from '@idunn/drivers/windows';
 import { type Outcome, ok, type Refusal, refusal, refused, windowsDirectory } from '@idunn/kernel';
 import { KOFFI, koffiPath, makePrivate, ownSid, PathTrust, pipeNameOf } from '@idunn/kernel/ownership';
-import type { Directories } from '@idunn/release';
 import { type AgentCheck, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 export function lacksKoffi(folder: string): Refusal | null {

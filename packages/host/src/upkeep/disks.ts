@@ -1,7 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Directories } from '@idunn/config';
 import { type DiskPlace, gitCachesOf, measureDisks } from '@idunn/drivers';
-import { buildDirectories, type Directories, foldersInRoots, toolsDirectory } from '@idunn/release';
+import { buildDirectories, foldersInRoots, toolsDirectory } from '@idunn/release';
 import { backupDirectory } from '../backups/backups.ts';
 import type { Projects } from '../projects/projects.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';

@@ -1,8 +1,9 @@
+import type { AnyPlan, LaunchContract, MachineManager, StateContract } from '@idunn/config';
 import type { DiskContents, DriverTrial, Headroom, MachineLoad, TreeUsage } from '@idunn/drivers';
 import type { ContainerWrites } from '@idunn/drivers/containers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { AnyPlan, AuditCheck, LaunchContract, MachineManager, StateContract } from '@idunn/release';
+import type { AuditCheck } from '@idunn/release';
 import type { HostCheck } from '../doctor/checks.ts';
 
 export interface HostAuditRequest {

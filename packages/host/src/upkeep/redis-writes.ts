@@ -1,7 +1,7 @@
 import type { RoutePort } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { probeRedisWrites, type RedisWrites, readSecret } from '@idunn/drivers';
 import { type Evidence, SERVER_PASSWORD, unknown } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 
 /** Asks the Redis or Valkey of this plan whether it takes writes. */

@@ -1,6 +1,6 @@
+import type { StateContract } from '@idunn/config';
 import { readPlainFile } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 
 /** Reads what a server's start script has noted. The server's user owns the path, so no link is followed. */
 export async function serverVersionIn({ root }: StateContract): Promise<string | null> {

@@ -1,5 +1,6 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isStaticPlan } from '@idunn/config';
 import {
   type AttendantDriver,
   gitCachesOf,
@@ -15,7 +16,7 @@ import {
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { auditInThread, isStaticPlan, releaseDirectory, removeBuilds } from '@idunn/release';
+import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
 import type { HostOptions } from '../options.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import type { Runtime } from '../runtime/port.ts';

@@ -8,6 +8,7 @@ import type {
   SitePort,
   WorkloadPort,
 } from '@idunn/authority';
+import type { AnyPlan } from '@idunn/config';
 import type {
   CertificatePort,
   ExecPort,
@@ -18,7 +19,7 @@ import type {
   TrafficPort,
 } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
-import type { AnyPlan, ContractPort, HostPort, ReleasePort } from '@idunn/release';
+import type { ContractPort, HostPort, ReleasePort } from '@idunn/release';
 import type { AgentProjects } from './project-calls.ts';
 import type { SecretsPort } from './secret-calls.ts';
 import type { AgentSetup } from './setup-calls.ts';

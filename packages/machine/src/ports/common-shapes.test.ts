@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { StaticPlan } from '@idunn/release';
+import type { StaticPlan } from '@idunn/config';
 import { staticPlan } from './common-shapes.ts';
 
 test('an agent takes no static plan that names a file outside the site’s directory', () => {

@@ -1,5 +1,4 @@
 import { digestSchema as digest, handleSchema, refusalSchema } from '@idunn/authority';
-import { activationSchema } from '@idunn/readiness';
 import type {
   HealthContract,
   LaunchContract,
@@ -8,7 +7,8 @@ import type {
   RouteContract,
   StateContract,
   StaticPlan,
-} from '@idunn/release';
+} from '@idunn/config';
+import { activationSchema } from '@idunn/readiness';
 import { plan as shownPlan, staticPlan as shownStaticPlan } from '@idunn/schemas/plan';
 import { z } from 'zod';
 

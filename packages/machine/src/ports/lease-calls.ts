@@ -1,6 +1,6 @@
 import { digestSchema, type LeasePort } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
 import { byName, count, done, evidence, list, notKnown, object, outcome, state, text, typed } from './common-shapes.ts';
 import type { CallRows, CallSubject } from './row.ts';

@@ -1,8 +1,9 @@
 // The calls that only Compose projects have. Their deployments use the same calls as other services.
 import { digestSchema as digest } from '@idunn/authority';
+import type { ProjectOutline } from '@idunn/config';
 import type { Host } from '@idunn/host';
 import type { Outcome } from '@idunn/kernel';
-import type { CommitReader, ProjectOrder, ProjectOutline } from '@idunn/release';
+import type { CommitReader, ProjectOrder } from '@idunn/release';
 import { databaseList, projectStatus, projectSurvey } from '@idunn/schemas';
 import { plan as shownPlan } from '@idunn/schemas/plan';
 import { compose, projectFiles, projectState, publishedPort } from '@idunn/schemas/project';

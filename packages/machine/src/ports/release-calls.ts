@@ -1,6 +1,7 @@
 import { digestSchema as digest, refusalSchema } from '@idunn/authority';
+import { planDigest, type SealedRelease } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type HostPort, isIntactRecord, planDigest, type SealedRelease, sealedReleaseSchema } from '@idunn/release';
+import { type HostPort, isIntactRecord, sealedReleaseSchema } from '@idunn/release';
 import { z } from 'zod';
 import type { AgentReleasePort } from './agent-ports.ts';
 import {

@@ -7,7 +7,7 @@ import {
   type RouteContract,
   type SecretGrant,
   type StateContract,
-} from '@idunn/release';
+} from '@idunn/config';
 import type { z } from 'zod';
 
 /** What a call is about. A lease call names only a state, and most channel calls only an activation. */

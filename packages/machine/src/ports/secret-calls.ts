@@ -1,5 +1,5 @@
+import { plannedSecrets, withCommandSecrets } from '@idunn/config';
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
-import { plannedSecrets, withCommandSecrets } from '@idunn/release';
 import { z } from 'zod';
 import { done, list, name, object, text } from './common-shapes.ts';
 import type { CallRows, CallSubject } from './row.ts';

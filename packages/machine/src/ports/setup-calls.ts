@@ -1,6 +1,7 @@
 // The calls that prepare a machine for a service which is new there. None of them grants anything.
+
+import type { ServiceNeeds } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { ServiceNeeds } from '@idunn/release';
 import { type MissingGrants, missingGrants } from '@idunn/schemas/machine';
 import { z } from 'zod';
 import { done, list, name, object, text } from './common-shapes.ts';

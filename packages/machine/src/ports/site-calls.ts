@@ -1,5 +1,5 @@
 import { digestSchema as digest, type SitePort, type SiteRelease } from '@idunn/authority';
-import { type StaticPlan, sitePaths } from '@idunn/release';
+import { type StaticPlan, sitePaths } from '@idunn/config';
 import { z } from 'zod';
 import { done, evidence, list, name, object, outcome, staticPlan as plan, text } from './common-shapes.ts';
 import { type CallRows, type CallSubject, ofTarget } from './row.ts';

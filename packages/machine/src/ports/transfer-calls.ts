@@ -1,8 +1,9 @@
 import { Readable } from 'node:stream';
 import { digestSchema as digest } from '@idunn/authority';
+import type { AnyPlan } from '@idunn/config';
 import type { ScrubOrder } from '@idunn/host';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
-import type { AnyPlan, ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { plan as shownPlan } from '@idunn/schemas/plan';
 import { z } from 'zod';
 import {

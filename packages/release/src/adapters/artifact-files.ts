@@ -1,8 +1,8 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, lstat, mkdir, readlink, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ArtifactFile, SealedArtifact } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
-import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, digestFile, readSmall, writeSmall } from './files.ts';

@@ -1,8 +1,8 @@
 import { closeSync, constants, fstatSync, linkSync, lstatSync, openSync, type Stats, unlinkSync } from 'node:fs';
 import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ArtifactFile } from '@idunn/config';
 import { type Digest, digestBytes, isDigest, parseJsonOrNull } from '@idunn/kernel';
-import type { ArtifactFile } from '../model/sealed-release.ts';
 import { digestFile, readSmall } from './files.ts';
 import { lastUsed } from './last-used.ts';
 import { looksAsSealed } from './windows-tree.ts';

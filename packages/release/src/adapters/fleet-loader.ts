@@ -1,15 +1,25 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
+import {
+  assembleFleet,
+  type BindingDocument,
+  type ConfigFault,
+  type DirectoryOwner,
+  type Fleet,
+  type FleetDocument,
+  faultAt,
+  faultsWithRemedy,
+  type PolicyDocument,
+  parseBinding,
+  parseFleet,
+  parsePolicy,
+  refusedFaults,
+  resolveDirectories,
+  unreadable,
+} from '@idunn/config';
 import { type Clock, type Outcome, ok, readPlainFileSync, systemClock } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
-import { type BindingDocument, parseBinding } from '../binding/parse.ts';
-import { faultAt } from '../configuration/document.ts';
-import { type ConfigFault, faultsWithRemedy, refusedFaults, unreadable } from '../configuration/fault.ts';
-import { type DirectoryOwner, resolveDirectories } from '../fleet/directories.ts';
-import { assembleFleet, type Fleet } from '../fleet/fleet.ts';
-import { type FleetDocument, parseFleet } from '../fleet/parse.ts';
-import { type PolicyDocument, parsePolicy } from '../policy/policy.ts';
 import { DirectoryChanges } from './directory-changes.ts';
 import { giveWay } from './give-way.ts';
 

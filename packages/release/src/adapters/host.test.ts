@@ -3,8 +3,8 @@ import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { Lineage } from '@idunn/config';
 import { absent, digestBytes, seen, systemClock } from '@idunn/kernel';
-import type { Lineage } from '../plan/host-facts.ts';
 import { createDigestMemo } from './digest-memo.ts';
 import { createHost } from './host.ts';
 

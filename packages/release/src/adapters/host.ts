@@ -3,6 +3,15 @@ import { access, lstat, realpath, stat, statfs } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { basename, dirname } from 'node:path';
 import {
+  addressName,
+  type Bar,
+  foldedName,
+  type HostFacts,
+  type HostQuestions,
+  type Lineage,
+  type ListenAddress,
+} from '@idunn/config';
+import {
   absent,
   type Digest,
   type Evidence,
@@ -13,10 +22,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { PathTrust, sharedWith } from '@idunn/kernel/ownership';
-import type { ListenAddress } from '../model/plan.ts';
-import { addressName, type Bar, type HostFacts, type HostQuestions, type Lineage } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
-import { foldedName } from '../source/tree-path.ts';
 import { accountOf, groupOf, uidOf } from './accounts.ts';
 import type { DigestMemo } from './digest-memo.ts';
 import { absentAsNull, isErrno } from './files.ts';

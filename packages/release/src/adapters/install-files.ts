@@ -1,14 +1,17 @@
 import { chmodSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { lstat, rm } from 'node:fs/promises';
+import {
+  type AnyPlan,
+  type ArtifactFile,
+  hasOwnUser,
+  IMAGE_LAYERS,
+  podContractOf,
+  type SealedRelease,
+} from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Digest, ON_WINDOWS } from '@idunn/kernel';
 import { DATABASE_NAME } from '@idunn/kernel/ownership';
-import { hasOwnUser } from '../model/own-user.ts';
-import { projectOf } from '../model/project.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { podContractOf } from '../plan/managers/kubernetes.ts';
 import type { LayersOrigin } from '../ports/stage-port.ts';
-import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { copyOne, unreadAsFalse } from './artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { isErrno, unlessAbsent } from './files.ts';

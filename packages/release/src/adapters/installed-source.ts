@@ -1,12 +1,11 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, mkdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type SourceFacts, unsafePath } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { SourcePort } from '../ports/source-port.ts';
 import { staysInside } from '../source/links.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { unsafePath } from '../source/tree-path.ts';
 import { verifiedTreeDigest } from './stages.ts';
 import { objectId, treeIdOf } from './tree-id.ts';
 import { type Walked, walk } from './walk.ts';

@@ -1,8 +1,8 @@
 import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { AnyPlan } from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Clock, type Digest, digestBytes, digestJson } from '@idunn/kernel';
-import { projectOf } from '../model/project.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { KeptStages } from '../ports/stage-port.ts';
 import { stagePaths, targetOf } from '../source/stage-paths.ts';

@@ -4,16 +4,15 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/pro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { IMAGE_LAYERS, planDigest } from '@idunn/config';
+import { examplePlan, refusalOf, valueOf } from '@idunn/config/testing';
 import { digestBytes, ON_WINDOWS, signingKeyFromSeed } from '@idunn/kernel';
 import { IMAGE_LAYERS_PATH } from '@idunn/schemas/traits';
-import { planDigest } from '../plan/compile.ts';
 import type { LayersOrigin } from '../ports/stage-port.ts';
-import { IMAGE_LAYERS } from '../recipe/schema.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { layersOrigin } from '../service/image-layers.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
-import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { removeTree } from './files.ts';
 import { createReleaseStore, releaseDirectory } from './release-store.ts';
 import { createStages } from './stages.ts';

@@ -2,10 +2,9 @@
 // empty file for each release. This is only a cache: an error or a stale entry costs a copy, and never a build.
 import { lstat, mkdir, readdir, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type ArtifactFile, IMAGE_LAYERS } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { HeldFile } from '../ports/stage-port.ts';
-import { IMAGE_LAYERS } from '../recipe/schema.ts';
 
 /** A layer's file is named by the digest and the size of its uncompressed content. */
 const LAYER = /^([0-9a-f]{64})-\d+\.zst$/;

@@ -3,13 +3,13 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile }
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { planDigest } from '@idunn/config';
+import { examplePlan, refusalOf, valueOf } from '@idunn/config/testing';
 import { signingKeyFromSeed } from '@idunn/kernel';
-import { planDigest } from '../plan/compile.ts';
 import { hasOnlyAdditions } from '../ports/release-port.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
-import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { removeTree } from './files.ts';
 import { Fingerprints } from './fingerprints.ts';
 import { createReleaseStore, releaseDirectory } from './release-store.ts';

@@ -1,8 +1,8 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ArtifactFile, SealedRelease } from '@idunn/config';
 import { DATABASE_NAME, hasSqliteHeader } from '@idunn/kernel/ownership';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import { unreadAsFalse } from './artifact-files.ts';
 import { absentAsNull, unlessAbsent } from './files.ts';
 import type { Fingerprints } from './fingerprints.ts';

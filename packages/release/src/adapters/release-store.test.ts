@@ -3,12 +3,12 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { planDigest } from '@idunn/config';
+import { examplePlan, refusalOf, valueOf } from '@idunn/config/testing';
 import { digestBytes, signingKeyFromSeed } from '@idunn/kernel';
-import { planDigest } from '../plan/compile.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
-import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { createReleaseStore } from './release-store.ts';
 import { createStages } from './stages.ts';
 

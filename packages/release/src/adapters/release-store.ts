@@ -1,8 +1,7 @@
 import { chmod, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ArtifactSpec, SealedRelease } from '@idunn/config';
 import { canonicalJson, type Digest, digestBytes, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
 import { type AddedFiles, hasSharedDamage, type ReleaseCheck } from '../ports/release-port.ts';
 import type { HeldFile, ReleaseStorePort } from '../ports/stage-port.ts';
 import { abridged } from '../seal/long-lists.ts';

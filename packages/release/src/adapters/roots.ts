@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
 import { glob, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Directories, RootKind } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { Directories } from '../fleet/directories.ts';
-import type { RootKind } from '../roots/folders.ts';
 import { toolsDirectory } from '../tools/store.ts';
 import { diskErrorAsNull } from './kept-stages.ts';
 import { followLink, makeFolder, makeLink, rootLink, rootLinksIn } from './root-links.ts';

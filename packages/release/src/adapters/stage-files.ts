@@ -1,7 +1,7 @@
 import { chmodSync, lchownSync, lstatSync, lutimesSync, mkdirSync, readdirSync, renameSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
+import type { ArtifactFile } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { StageFilesPort } from '../ports/stage-port.ts';
 import { isErrno, removeTree, unlessAbsent } from './files.ts';
 import { eachInTurn, giveWay } from './give-way.ts';

@@ -1,12 +1,15 @@
 import { lstat, mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { join, posix, sep } from 'node:path';
+import {
+  type ArtifactFile,
+  type ArtifactSpec,
+  type SealedArtifact,
+  type SourceFacts,
+  sealedArtifact,
+} from '@idunn/config';
 import { type Digest, digestBytes, digestJson, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { StagePort } from '../ports/stage-port.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
 import { isSealable } from '../source/links.ts';
 import { stagePaths, targetOf } from '../source/stage-paths.ts';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';

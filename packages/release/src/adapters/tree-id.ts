@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Gitlink } from '../model/plan.ts';
-import type { ObjectFormat, SourceFacts } from '../model/source-facts.ts';
+import type { Gitlink, ObjectFormat, SourceFacts } from '@idunn/config';
 import { hashFile, readSmall } from './files.ts';
 import { giveWay } from './give-way.ts';
 import { notedExecutables } from './windows-tree.ts';

@@ -1,9 +1,9 @@
 import type { Stats } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import type { ArtifactFile } from '@idunn/config';
+import { unfitForWindows } from '@idunn/config/document/windows-path';
+import { foldedName } from '@idunn/config/names/tree-path';
 import { ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { unfitForWindows } from '../configuration/windows-path.ts';
-import type { ArtifactFile } from '../model/sealed-release.ts';
-import { foldedName } from '../source/tree-path.ts';
 import { absentAsNull } from './files.ts';
 
 /** Digests cover the executable bit, but Windows has none. There, a list next to the stage's tree records the bits. */

@@ -1,11 +1,11 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ArtifactFile, SealedArtifact } from '@idunn/config';
+import { sealedArtifact } from '@idunn/config/model/artifact';
 import { atOnce } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile } from '../adapters/files.ts';
 import { walk } from '../adapters/walk.ts';
 import { looksAsSealed } from '../adapters/windows-tree.ts';
-import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
 import { type AuditCheck, differs, good, unread } from './check.ts';
 
 /** How many files are digested concurrently. Enough to keep one disk busy. */

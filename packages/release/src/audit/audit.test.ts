@@ -3,6 +3,8 @@ import { chmod, mkdir, mkdtemp, readFile, rename, rm, stat, utimes, writeFile } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { compilePlan, planDigest, type SealedArtifact, type SealedRelease } from '@idunn/config';
+import { binding, docsExample, factsFor, fleetOf, hostFacts, recipe, valueOf } from '@idunn/config/testing';
 import {
   digestBytes,
   type KeyRecord,
@@ -15,13 +17,10 @@ import {
 import { removeTree } from '@idunn/kernel/ownership';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import { compilePlan, planDigest } from '../plan/compile.ts';
 import { longListsOf } from '../seal/long-lists.ts';
 import { IN_TOTO_PAYLOAD_TYPE, provenanceStatement, signedProvenance } from '../seal/provenance.ts';
 import { releaseDigest, sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
-import { binding, docsExample, factsFor, fleetOf, hostFacts, recipe, valueOf } from '../testing/documents.ts';
 import { auditInThread } from './in-thread.ts';
 import { auditProvenance } from './provenance.ts';
 import type { AuditRequest } from './request.ts';

@@ -1,13 +1,12 @@
 import { readdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AnyPlan, LaunchProgram, SealedRelease } from '@idunn/config';
+import { plannedPrograms } from '@idunn/config/model/plan';
+import { planDigest } from '@idunn/config/plan/compile';
 import type { Digest } from '@idunn/kernel';
 import { digestFile } from '../adapters/files.ts';
 import { documentsOf, RECORD, withAllFiles } from '../adapters/release-record.ts';
 import { verifyAuthorization } from '../authorization/frozen.ts';
-import { type LaunchProgram, plannedPrograms } from '../model/plan.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { planDigest } from '../plan/compile.ts';
 import { readReleaseRecord } from '../seal/record.ts';
 import { buildDigest, launchDigest } from '../seal/seal.ts';
 import { auditArtifact } from './artifact.ts';

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { SealedRelease } from '@idunn/config';
 import { canonicalJson, digestBytes, parseJsonOrNull, usableKey, verifyEnvelope } from '@idunn/kernel';
 import { PROVENANCE } from '../adapters/release-record.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
 import { IN_TOTO_PAYLOAD_TYPE, observationsOf, provenanceStatement } from '../seal/provenance.ts';
 import { type AuditCheck, differs, good, unread, unseen } from './check.ts';
 import type { AuditRequest } from './request.ts';

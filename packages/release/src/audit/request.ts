@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import type { Digest, KeyRecord } from '@idunn/kernel';
-import type { AnyPlan } from '../model/site.ts';
 
 /** Must be serializable, because it is passed to a worker thread. */
 export interface AuditRequest {

@@ -1,3 +1,4 @@
+import type { AnyPlan } from '@idunn/config';
 import {
   type Digest,
   type Outcome,
@@ -7,7 +8,6 @@ import {
   refused,
   verificationKey,
 } from '@idunn/kernel';
-import type { AnyPlan } from '../model/site.ts';
 
 /**
  * Reverifies the authorization that is frozen in a plan: the authorizer's signature, for this fleet and target, over

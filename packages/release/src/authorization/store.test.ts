@@ -3,6 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { Binding } from '@idunn/config';
+import { binding, change, docsExample, refusalOf, valueOf } from '@idunn/config/testing';
 import {
   type Clock,
   freshSeed,
@@ -12,8 +14,6 @@ import {
   signingKeyFromSeed,
   signReleaseAuthorization,
 } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import { binding, change, docsExample, refusalOf, valueOf } from '../testing/documents.ts';
 import { AUTHORIZATION_KIND } from './record.ts';
 import { createAuthorizationStore } from './store.ts';
 

@@ -1,3 +1,4 @@
+import type { Binding, FrozenAuthorization } from '@idunn/config';
 import {
   authorizationSpan,
   type Clock,
@@ -15,8 +16,6 @@ import {
   type VerificationKey,
   verificationKey,
 } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { FrozenAuthorization } from '../model/source-facts.ts';
 import { type AcceptedRecord, keyOfAuthorization, prefixOf } from './record.ts';
 
 /** How many times a submission is tried against conflicting submissions before it is refused. */

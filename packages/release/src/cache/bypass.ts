@@ -1,9 +1,9 @@
 import { lstat, readFile } from 'node:fs/promises';
 import { basename, isAbsolute, join } from 'node:path';
+import { isWithin } from '@idunn/config';
 import { whyInstallReadsSource } from '@idunn/kernel';
 import { absentAsNull } from '../adapters/files.ts';
 import type { CachedStep } from '../ports/step-cache-port.ts';
-import { isWithin } from '../source/tree-path.ts';
 import { obstacleAbove, type TreeListing } from './listing.ts';
 
 /** npm's and Yarn's own files. If a recipe lists any other input, its author has considered what the install reads. */

@@ -1,9 +1,9 @@
 import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AnyPlan } from '@idunn/config';
 import { canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
 import { z } from 'zod';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { TreeListing } from './listing.ts';
 
 /** How many results are kept per step, so switching back and forth between two lockfiles stays fast. */

@@ -1,6 +1,5 @@
+import { type AnyPlan, type PlannedStep, programsOf, type RunnerGrant } from '@idunn/config';
 import { type Digest, digestJson } from '@idunn/kernel';
-import { type PlannedStep, programsOf, type RunnerGrant } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { TreeListing } from './listing.ts';
 
 export interface KeyFacts {

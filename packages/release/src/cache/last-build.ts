@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { AnyPlan, ArtifactFile, SealedRelease } from '@idunn/config';
 import { type Digest, digestJson, isDigest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { z } from 'zod';
@@ -7,8 +8,6 @@ import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { absentAsNull, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
 import { giveWay } from '../adapters/give-way.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { obstacleAbove } from './listing.ts';

@@ -1,6 +1,7 @@
 import { lutimesSync, mkdirSync } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { type ArtifactFile, isWithin } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
 import { copyOne, unreadAsFalse } from '../adapters/artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
@@ -8,8 +9,6 @@ import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';
 import { eachInTurn, giveWay } from '../adapters/give-way.ts';
 import type { StageFiles } from '../adapters/stage-files.ts';
 import { type Walked, walk } from '../adapters/walk.ts';
-import type { ArtifactFile } from '../model/sealed-release.ts';
-import { isWithin } from '../source/tree-path.ts';
 
 /**
  * A part of a tree, listed by content. Paths are relative to the tree's root. A directory comes before its contents.

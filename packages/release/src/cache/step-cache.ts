@@ -1,5 +1,6 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isWithin } from '@idunn/config';
 import { type Clock, canonicalJson, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
@@ -10,7 +11,6 @@ import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
 import type { ListedTree } from '../source/listed-tree.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { isWithin } from '../source/tree-path.ts';
 import { whyBypassed } from './bypass.ts';
 import { type CacheEntry, evictEntries, keepEntry, openEntry } from './entries.ts';
 import { cacheKey } from './key.ts';

@@ -1,12 +1,11 @@
 import { lstat, mkdir, readdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { AnyPlan, PlannedStep } from '@idunn/config';
 import { digestJson, type Outcome } from '@idunn/kernel';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
 import { diskErrorAsNull, isFull } from '../adapters/kept-stages.ts';
 import { inEveryRoot, inRoot } from '../adapters/root-links.ts';
 import { TreeTooLarge, walk } from '../adapters/walk.ts';
-import type { PlannedStep } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { obstacleAbove, outermost } from './listing.ts';

@@ -1,9 +1,8 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { join } from 'node:path';
+import { isWithin, type RunnerGrant } from '@idunn/config';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
-import type { RunnerGrant } from '../model/plan.ts';
-import { isWithin } from '../source/tree-path.ts';
 
 /** Tools that installers start by name, although no recipe lists them. */
 const TOOLCHAIN = 'node npm python python3 pip pip3 cc c++ gcc g++ clang ld make cmake rustc cargo go java ruby';

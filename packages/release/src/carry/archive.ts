@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGunzip, createGzip } from 'node:zlib';
+import type { SealedArtifact } from '@idunn/config';
 import { canonicalJson, messageOf } from '@idunn/kernel';
-import type { SealedArtifact } from '../model/sealed-release.ts';
 import { artifactsOf } from './build-store.ts';
 
 /**

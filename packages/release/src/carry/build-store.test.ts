@@ -3,15 +3,15 @@ import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { planDigest } from '@idunn/config';
+import { examplePlan, refusalOf, valueOf } from '@idunn/config/testing';
 import { publicKeyOf, randomIds, signingKeyFromSeed } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { createReleaseStore, releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
-import { planDigest } from '../plan/compile.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { sealRelease } from '../seal/seal.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
-import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { createBuildShelf } from './build-store.ts';
 
 const key = (seed: number) => signingKeyFromSeed(Buffer.alloc(32, seed).toString('base64'));

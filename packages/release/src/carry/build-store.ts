@@ -1,6 +1,15 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
+  type AnyPlan,
+  type ArtifactFile,
+  type ArtifactSpec,
+  IMAGE_LAYERS,
+  type SealedArtifact,
+  type SealedRelease,
+  sealedArtifact,
+} from '@idunn/config';
+import {
   canonicalJson,
   type Digest,
   digestBytes,
@@ -17,13 +26,8 @@ import { copyArtifact } from '../adapters/artifact-files.ts';
 import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import { PROVENANCE, recordIn, withAllFiles } from '../adapters/release-record.ts';
 import { releaseDirectory, releasesIn } from '../adapters/release-store.ts';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { jsonOf } from '../package/manifest.ts';
 import type { StageId } from '../ports/source-port.ts';
-import { IMAGE_LAYERS } from '../recipe/schema.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
 import { sealedArtifactSchema } from '../seal/record.ts';
 import { buildContent } from '../seal/seal.ts';
 import { stagePaths } from '../source/stage-paths.ts';

@@ -1,14 +1,16 @@
 import { join } from 'node:path';
+import {
+  type AnyPlan,
+  type BindingDocument,
+  type Directories,
+  type Fleet,
+  planDigest,
+  type SealedRelease,
+} from '@idunn/config';
 import { type Clock, type Digest, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import { removeTree } from '../adapters/files.ts';
 import { mayShareFiles } from '../adapters/install-files.ts';
 import { createReleaseStore, fingerprintsDirectory, releaseDirectory } from '../adapters/release-store.ts';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { Directories } from '../fleet/directories.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { planDigest } from '../plan/compile.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { ToolPort } from '../ports/tool-port.ts';
 import { abridged } from '../seal/long-lists.ts';

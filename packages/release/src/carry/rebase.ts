@@ -1,4 +1,4 @@
-import type { AnyPlan } from '../model/site.ts';
+import type { AnyPlan } from '@idunn/config';
 
 /**
  * Rewrites paths inside one fleet's directory to the same place inside another's. `text` is TOML or JSON, which escape

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { AnyPlan, HostFacts } from '@idunn/config';
+import { binding, examplePlan, faultLines, fleetOf, hostFacts, valueOf } from '@idunn/config/testing';
 import { digestBytes, freshSeed, publicKeyOf, seen, signingKeyFromSeed, signReleaseAuthorization } from '@idunn/kernel';
 import { verifyAuthorization } from '../authorization/frozen.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { HostFacts } from '../plan/host-facts.ts';
-import { binding, examplePlan, faultLines, fleetOf, hostFacts, valueOf } from '../testing/documents.ts';
 import { rebasedText } from './rebase.ts';
 import { relocatePlan } from './relocate.ts';
 

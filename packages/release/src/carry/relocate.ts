@@ -1,17 +1,29 @@
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingDocument,
+  bindTogether,
+  checkEnd,
+  checkIdentity,
+  checkPorts,
+  checkSigner,
+  checkSitePlaces,
+  checkStateRoot,
+  compileIdentity,
+  type Fleet,
+  fleetOn,
+  type HostFacts,
+  type HostQuestions,
+  hostQuestions,
+  isStaticPlan,
+  type LaunchContract,
+  type LaunchProgram,
+  type Plan,
+  refusedFaults,
+  sitePlaces,
+  type TransitionContract,
+} from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { Binding } from '../binding/schema.ts';
-import { refusedFaults } from '../configuration/fault.ts';
-import { bindTogether, type Fleet, fleetOn } from '../fleet/fleet.ts';
-import type { TransitionContract } from '../model/migration.ts';
-import type { LaunchContract, LaunchProgram, Plan } from '../model/plan.ts';
-import { type AnyPlan, isStaticPlan } from '../model/site.ts';
-import { checkEnd, checkPorts } from '../plan/check-holding.ts';
-import { checkSigner, checkStateRoot } from '../plan/check-host.ts';
-import { checkSitePlaces } from '../plan/check-site-places.ts';
-import { type HostFacts, type HostQuestions, hostQuestions } from '../plan/host-facts.ts';
-import { checkIdentity, compileIdentity } from '../plan/identity.ts';
-import { sitePlaces } from '../plan/site-places.ts';
 import { hostInterpreters } from '../service/interpreters.ts';
 
 /** Another machine's plan and binding, rebased to this fleet's paths, and the machine that will run them. */

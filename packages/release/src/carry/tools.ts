@@ -1,7 +1,6 @@
 import { basename, dirname, join } from 'node:path';
+import type { AnyPlan, Binding } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { ToolPort } from '../ports/tool-port.ts';
 import { networkOf } from '../tools/grants.ts';
 import { removeToolPins, toolsDirectory } from '../tools/store.ts';

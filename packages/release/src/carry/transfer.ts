@@ -1,11 +1,10 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AnyPlan, SealedArtifact, SealedRelease } from '@idunn/config';
 import { canonicalJson, type Ids, type Outcome, ok, refusal, refused, type SigningKey } from '@idunn/kernel';
 import { copyArtifact } from '../adapters/artifact-files.ts';
 import { removeTree } from '../adapters/files.ts';
 import { PROVENANCE } from '../adapters/release-record.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { excessOfFiles, unsafePathOf } from '../package/contents.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
 import { NOTHING_OBSERVED, signedProvenance } from '../seal/provenance.ts';

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { behaviourChanges, faultsOf, type HostFacts, inputWarnings, parseFleet } from '@idunn/config';
+import { binding, change, docsExample, examplePlan, faultLines, fleetOf, hostFacts } from '@idunn/config/testing';
 import { seen } from '@idunn/kernel';
-import { faultsOf } from '../configuration/fault.ts';
-import { parseFleet } from '../fleet/parse.ts';
-import type { HostFacts } from '../plan/host-facts.ts';
-import { binding, change, docsExample, examplePlan, faultLines, fleetOf, hostFacts } from '../testing/documents.ts';
-import { behaviourChanges } from './changes.ts';
 import { whyNotReplanned } from './replan.ts';
-import { inputWarnings } from './warnings.ts';
 
 const PLAIN = docsExample('binding');
 const backedUp = (lines: string) => binding(change(PLAIN, '[state]\n', `[state]\n${lines}\n`));

@@ -1,12 +1,14 @@
+import {
+  type AnyPlan,
+  type BindingDocument,
+  compileAnyPlan,
+  type Fleet,
+  hostQuestions,
+  outlineIn,
+  recipeFor,
+} from '@idunn/config';
 import { type Refusal, seen } from '@idunn/kernel';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { compileAnyPlan } from '../plan/compile.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
-import { outlineIn } from '../project/plan.ts';
-import { recipeFor } from '../project/recipe.ts';
 import { assumingTools } from '../service/tools.ts';
 
 /**

@@ -3,6 +3,8 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { type LaunchContract, type SealedRelease, sealedArtifact } from '@idunn/config';
+import { examplePlan, refusalOf, valueOf } from '@idunn/config/testing';
 import {
   digestBytes,
   freshSeed,
@@ -15,10 +17,6 @@ import {
 } from '@idunn/kernel';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import type { Workbench } from '../contracts/workbench.ts';
-import type { LaunchContract } from '../model/plan.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
-import { examplePlan, refusalOf, valueOf } from '../testing/documents.ts';
 import { createCompiledCache } from './cache.ts';
 import { compiledDirectory, removeCompiled } from './entries.ts';
 

@@ -1,12 +1,16 @@
 import { realpath } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import {
+  type ArtifactFile,
+  type CompiledFile,
+  type LaunchContract,
+  regularFile,
+  type SealedRelease,
+} from '@idunn/config';
 import { type Digest, digestJson, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import type { Workbench, WorkbenchStage, WorkbenchTool } from '../contracts/workbench.ts';
-import type { CompiledFile, LaunchContract } from '../model/plan.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import { regularFile } from '../seal/artifact.ts';
 import { createLanes, orDiskRefusal } from '../service/work.ts';
 import { stageId } from '../source/stage-paths.ts';
 import { createEntries, type EntryOptions } from './entries.ts';

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
+import type { Checkers } from '@idunn/config';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
-import type { Checkers } from '../fleet/checkers.ts';
 import type { ContractPort, ContractVerdict } from '../ports/contract-port.ts';
 import { orDiskRefusal } from '../service/work.ts';
 import type { Workbench } from './workbench.ts';

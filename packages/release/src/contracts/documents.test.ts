@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { digestBytes } from '@idunn/kernel';
-import { parseFleet } from '../fleet/parse.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
-import { compilePlan } from '../plan/compile.ts';
-import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
-import { parseRecipe } from '../recipe/parse.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
+import {
+  type ArtifactFile,
+  compilePlan,
+  parseFleet,
+  parseRecipe,
+  type SealedRelease,
+  sealedArtifact,
+  withdrawnGrants,
+} from '@idunn/config';
 import {
   binding,
   change,
@@ -18,7 +20,8 @@ import {
   recipe,
   STATIC_RECIPE,
   valueOf,
-} from '../testing/documents.ts';
+} from '@idunn/config/testing';
+import { digestBytes } from '@idunn/kernel';
 import { contractChanges, DOCUMENT_LIMIT_BYTES, pairOf, whyDocumentsUnfit } from './documents.ts';
 
 const file = (path: string, text: string, more: Partial<ArtifactFile> = {}): ArtifactFile => ({

@@ -1,8 +1,7 @@
 import { posix } from 'node:path';
+import type { ArtifactFile, Plan, PlannedContract, SealedArtifact, SealedRelease } from '@idunn/config';
+import { regularFile } from '@idunn/config/model/artifact';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import type { Plan, PlannedContract } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import { regularFile } from '../seal/artifact.ts';
 
 export const DOCUMENT_LIMIT_BYTES = 32 * 1_048_576;
 

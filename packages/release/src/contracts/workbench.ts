@@ -1,12 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { ArtifactFile, BubblewrapGrant, StepLimits } from '@idunn/config';
 import { type Digest, digestBytes, type Ids, type Outcome } from '@idunn/kernel';
 import { copyOne } from '../adapters/artifact-files.ts';
 import { absentAsNull } from '../adapters/files.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import { createStages } from '../adapters/stages.ts';
-import type { BubblewrapGrant, StepLimits } from '../model/plan.ts';
-import type { ArtifactFile } from '../model/sealed-release.ts';
 import type { RunnerPort, RunReport, RunRequest } from '../ports/runner-port.ts';
 import { stageId, stagePaths } from '../source/stage-paths.ts';
 

@@ -1,11 +1,7 @@
+import { type Binding, FALLBACK_RECIPE, isFault, parseDocument, parseImageName, refusedFaults } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { volumeStore } from '@idunn/kernel/text';
 import { parse, stringify } from 'smol-toml';
-import type { Binding } from '../binding/schema.ts';
-import { isFault, parseDocument } from '../configuration/document.ts';
-import { refusedFaults } from '../configuration/fault.ts';
-import { parseImageName } from '../package/reference.ts';
-import { FALLBACK_RECIPE } from '../source/origin.ts';
 import type { ImageFacts } from './image-facts.ts';
 
 type Table = Readonly<Record<string, unknown>>;

@@ -3,17 +3,19 @@ import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import {
+  checkBindingForAgent,
+  parseBinding,
+  parseImageName,
+  parseRecipe,
+  registryLogin,
+  type SourceFacts,
+} from '@idunn/config';
+import { binding, faultLines, refusalOf, valueOf } from '@idunn/config/testing';
 import { ok, refusal, refused } from '@idunn/kernel';
-import { parseBinding } from '../binding/parse.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
-import { parseImageName } from '../package/reference.ts';
-import { checkBindingForAgent } from '../plan/other-machine.ts';
-import { registryLogin } from '../plan/secrets.ts';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
-import { parseRecipe } from '../recipe/parse.ts';
 import { stagePaths } from '../source/stage-paths.ts';
-import { binding, faultLines, refusalOf, valueOf } from '../testing/documents.ts';
 import { resolveImage } from './image.ts';
 import { imageFactsOf } from './image-facts.ts';
 import { resolvedOf, withGenerated } from './source.ts';

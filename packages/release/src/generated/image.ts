@@ -1,10 +1,7 @@
+import { type Binding, GENERATED_RECIPE, IMAGE_ORIGIN, parseImageName, type SourceFacts } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
-import { parseImageName } from '../package/reference.ts';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { ResolvedSource } from '../ports/source-port.ts';
-import { GENERATED_RECIPE, IMAGE_ORIGIN } from '../source/origin.ts';
 import { type ImageFacts, imageFactsOf } from './image-facts.ts';
 import { imageRecipe } from './image-recipe.ts';
 import { resolvedOf } from './source.ts';

@@ -1,8 +1,6 @@
+import { type Binding, type SourceFacts, serverSource } from '@idunn/config';
 import { type Outcome, ok, parseServer, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { ResolvedSource } from '../ports/source-port.ts';
-import { serverSource } from '../servers/source.ts';
 import { resolvedOf } from './source.ts';
 
 /** Replaces Git for a binding whose source is generated. `wanted` is the `ref` of a request. */

@@ -1,11 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { FALLBACK_RECIPE, GENERATED_ORIGIN, GENERATED_RECIPE, type SourceFacts } from '@idunn/config';
 import { type Digest, digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { verifiedTreeDigest } from '../adapters/stages.ts';
 import { objectId, treeIdOf } from '../adapters/tree-id.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { ResolvedSource, SourcePort } from '../ports/source-port.ts';
-import { FALLBACK_RECIPE, GENERATED_ORIGIN, GENERATED_RECIPE } from '../source/origin.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 
 /** What stands in for a commit, for a binding without a repository. */

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
+import type { SealedArtifact } from '@idunn/config';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { statedArtifacts } from '../carry/build-store.ts';
 import { type BuildExport, statementOf } from '../carry/statement.ts';
-import type { SealedArtifact } from '../model/sealed-release.ts';
 import { isSealable } from '../source/links.ts';
 import type { PackageDocuments } from './held.ts';
 import { excessOf, jsonOf, PACKAGE_LIMITS, packageAltered } from './manifest.ts';

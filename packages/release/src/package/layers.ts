@@ -3,11 +3,11 @@ import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
+import type { SealedArtifact } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { isErrno } from '../adapters/files.ts';
 import { tarEntries, tarOf } from '../adapters/tar.ts';
-import type { SealedArtifact } from '../model/sealed-release.ts';
 import { contentOf } from '../prebuilt/decompress.ts';
 import { packageAltered } from './manifest.ts';
 

@@ -1,11 +1,10 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AnyPlan, SealedRelease } from '@idunn/config';
 import { canonicalJson, type Digest, digestBytes, type Outcome, ok, type SigningKey } from '@idunn/kernel';
 import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
 import { PROVENANCE } from '../adapters/release-record.ts';
 import { signBuildExport } from '../carry/statement.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { buildContent } from '../seal/seal.ts';
 import { excessOfFiles } from './contents.ts';
 import { HELD } from './held.ts';

@@ -5,24 +5,27 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import {
+  type ArtifactFile,
+  parseBinding,
+  parsePackageName,
+  type SealedRelease,
+  sealedArtifact,
+  type TrustPolicy,
+} from '@idunn/config';
+import { exampleStaticPlan, faultLines, refusalOf, STATIC_RECIPE, valueOf } from '@idunn/config/testing';
 import { canonicalJson, digestBytes, ok, refusal, refused, signingKeyFromSeed, systemClock } from '@idunn/kernel';
 import { artifactDifference } from '../adapters/artifact-files.ts';
 import { createDigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
-import { parseBinding } from '../binding/parse.ts';
-import type { ArtifactFile, SealedRelease } from '../model/sealed-release.ts';
 import type { RegistryPort } from '../ports/registry-port.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
-import { exampleStaticPlan, faultLines, refusalOf, STATIC_RECIPE, valueOf } from '../testing/documents.ts';
 import { makeReferrers } from '../trust/attestation.ts';
-import type { TrustPolicy } from '../trust/schema.ts';
 import { verifySignatures } from '../trust/signatures.ts';
 import { contentsOf } from './contents.ts';
 import { heldPackage, packagesDirectory, placeOf } from './held.ts';
 import { packLayer, unpackLayer } from './layers.ts';
 import { descriptorOf, jsonOf, OCI_MANIFEST, packageManifest, readLayout } from './manifest.ts';
 import { packRelease } from './pack.ts';
-import { parsePackageName } from './reference.ts';
 import { createPackageSource } from './source.ts';
 import { createBlobStore } from './store.ts';
 import { pullDocuments } from './transfer.ts';

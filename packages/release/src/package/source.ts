@@ -1,11 +1,8 @@
 import { posix } from 'node:path';
+import type { AnyPlan, BindingDocument, PackageContract, SourceFacts } from '@idunn/config';
 import { type Clock, type Digest, isDigest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { objectId } from '../adapters/tree-id.ts';
 import { prepareTree } from '../adapters/windows-tree.ts';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { PackageContract } from '../model/package.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { OpenRegistry } from '../ports/registry-port.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { ResolvedSource, StageId } from '../ports/source-port.ts';

@@ -1,8 +1,5 @@
+import type { AnyPlan, Feature, HostFacts, HostQuestions, SealedRelease } from '@idunn/config';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
-import type { Feature } from '../combinations/features.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { HostFacts, HostQuestions } from '../plan/host-facts.ts';
 import type { CommitReader } from './project-port.ts';
 import type { ToolProvider } from './tool-port.ts';
 

@@ -1,5 +1,5 @@
+import type { Binding } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
 
 /** The images of one repository of a registry. */
 export interface ImageRepository {

@@ -1,5 +1,5 @@
+import type { PinnedInput } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { PinnedInput } from '../model/plan.ts';
 import type { StageId } from './source-port.ts';
 
 /** A preview's input is fetched only from a public host. */

@@ -1,7 +1,5 @@
+import type { AnyPlan, PrebuiltArtifact, SealedRelease } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { PrebuiltArtifact } from '../model/prebuilt.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { StageId } from './source-port.ts';
 
 export interface PrebuiltRequest {

@@ -1,8 +1,13 @@
+import type {
+  ListenAddress,
+  ProjectContract,
+  ProjectFiles,
+  ProjectOutline,
+  SecretGrant,
+  SourceFacts,
+} from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
-import type { ListenAddress, ProjectContract, ProjectFiles, SecretGrant } from '../model/plan.ts';
-import type { ProjectOutline } from '../model/project-outline.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { StageId } from './source-port.ts';
 
 export type { ContainerStatus, ProjectGrant, ProjectStatus, ProjectSurvey } from '@idunn/schemas';

@@ -1,13 +1,15 @@
+import type {
+  AnyPlan,
+  Binding,
+  BuildChoices,
+  Declaration,
+  Fleet,
+  Plan,
+  SealedRelease,
+  TrialChoices,
+} from '@idunn/config';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
-import type { Binding } from '../binding/schema.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { BuildChoices } from '../model/build-choices.ts';
-import type { Declaration } from '../model/graph.ts';
-import type { Plan } from '../model/plan.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { TrialChoices } from '../plan/for-trial.ts';
 import type { CommitReader } from './project-port.ts';
 
 /** Progress of long work. `step` and `text` are only for display. */

@@ -1,5 +1,5 @@
+import type { LaunchContract, PlannedStep, RunnerGrant } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { LaunchContract, PlannedStep, RunnerGrant } from '../model/plan.ts';
 import type { StageId } from './source-port.ts';
 
 export type ChangeOwner = (path: Buffer, user: { readonly uid: number; readonly gid: number }) => void;

@@ -1,6 +1,5 @@
+import type { ArtifactFile, SourceFacts } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { ArtifactFile } from '../model/sealed-release.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 
 export interface SourceRequest {
   readonly target: string;

@@ -1,8 +1,5 @@
+import type { AnyPlan, ArtifactFile, ArtifactSpec, SealedArtifact, SealedRelease, SourceFacts } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { AddedFiles, ReleaseCheck } from './release-port.ts';
 import type { ChangeOwner } from './runner-port.ts';
 import type { StageId } from './source-port.ts';

@@ -1,6 +1,5 @@
+import type { AnyPlan, PlannedStep, RunnerGrant, StepCaching } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { PlannedStep, RunnerGrant, StepCaching } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { ListedTree } from '../source/listed-tree.ts';
 import type { StageId } from './source-port.ts';
 

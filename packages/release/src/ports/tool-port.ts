@@ -1,5 +1,5 @@
+import type { PinnedTool } from '@idunn/config';
 import type { Digest, Outcome, ToolName } from '@idunn/kernel';
-import type { PinnedTool } from '../model/plan.ts';
 import type { ReleaseProgress } from './release-port.ts';
 
 export interface ToolOrder {

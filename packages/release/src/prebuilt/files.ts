@@ -1,13 +1,11 @@
 import { copyFile, link, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type AnyPlan, type Directories, isStaticPlan, migrationRuns } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { copyArtifact } from '../adapters/artifact-files.ts';
 import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
 import { download } from '../adapters/https-inputs.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
-import type { Directories } from '../fleet/directories.ts';
-import { migrationRuns } from '../model/migration.ts';
-import { type AnyPlan, isStaticPlan } from '../model/site.ts';
 import type { PrebuiltPort, PrebuiltRequest } from '../ports/prebuilt-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { forgetUploads, sweepUploads, uploadedFile } from './uploads.ts';

@@ -1,9 +1,9 @@
 import { chmod, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { ArtifactSpec } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '../adapters/files.ts';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
-import type { ArtifactSpec } from '../model/plan.ts';
 import { contentOf, isTar, packingOf, Unusable } from './decompress.ts';
 import { type Unpacked, untar } from './untar.ts';
 

@@ -1,11 +1,11 @@
 import { constants } from 'node:fs';
 import { chmod, copyFile, lchown, mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { unsafePath } from '@idunn/config';
 import type { Header } from 'tar-stream';
 import { isErrno } from '../adapters/files.ts';
 import { tarEntries } from '../adapters/tar.ts';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
-import { unsafePath } from '../source/tree-path.ts';
 import { BLOCK_BYTES, tooLarge, Unusable } from './decompress.ts';
 
 export type Unpacked =

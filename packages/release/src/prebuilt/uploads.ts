@@ -1,12 +1,9 @@
 import { createHash } from 'node:crypto';
 import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { type AnyPlan, type Binding, HOUR_MS, whyNotAdmitted } from '@idunn/config';
 import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { absentAsNull, removeTree, syncPath } from '../adapters/files.ts';
-import type { Binding } from '../binding/schema.ts';
-import { HOUR_MS } from '../configuration/fields.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { whyNotAdmitted } from '../plan/choices.ts';
 import { orDiskRefusal } from '../service/work.ts';
 
 /** An upload waits for its deployment, which may be queued behind a freeze. Sealing deletes it. */

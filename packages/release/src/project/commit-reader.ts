@@ -1,6 +1,5 @@
+import type { ProjectOutline, SourceFacts } from '@idunn/config';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProjectOutline } from '../model/project-outline.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { CommitReader, ProjectOrder, ProjectPort } from '../ports/project-port.ts';
 import type { StageId, TreeListener } from '../ports/source-port.ts';
 import type { Collector } from '../service/collect.ts';

@@ -1,10 +1,12 @@
-import type { ComposeBinding } from '../binding/compose.ts';
-import type { Binding } from '../binding/schema.ts';
-import { isSecretReference } from '../binding/secrets.ts';
-import { PULL_REF } from '../configuration/fields.ts';
-import { listenAddresses } from '../plan/host-facts.ts';
-import { launchValue } from '../plan/launch.ts';
-import { compileSecrets } from '../plan/secrets.ts';
+import {
+  type Binding,
+  type ComposeBinding,
+  compileSecrets,
+  isSecretReference,
+  launchValue,
+  listenAddresses,
+  PULL_REF,
+} from '@idunn/config';
 import type { ProjectOrder } from '../ports/project-port.ts';
 
 /** What Compose needs to know of a binding, to read its project. */

@@ -1,9 +1,15 @@
 // The router takes a project's other TCP ports only after the old containers have stopped, so planning checks them.
+
+import {
+  addressName,
+  type Fleet,
+  type HostFacts,
+  type ListenAddress,
+  listenAddresses,
+  type PublishedPort,
+} from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { ListenAddress, PublishedPort } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
-import { addressName, type HostFacts, listenAddresses } from '../plan/host-facts.ts';
 import type { ReleaseServicePorts } from '../service/ports.ts';
 
 /** An address that a service of the fleet has, whether or not it runs now. */

@@ -1,16 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { compilePlan, type Plan, parseBinding, recipeFor, startKindOf, withdrawnGrants } from '@idunn/config';
+import { binding, factsFor, faultLines, fleetOf, hostFacts, OUTLINE, valueOf } from '@idunn/config/testing';
 import { seen } from '@idunn/kernel';
-import { parseBinding } from '../binding/parse.ts';
-import { type Plan, startKindOf } from '../model/plan.ts';
-import { compilePlan } from '../plan/compile.ts';
-import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import { sourceRequest } from '../source/selection.ts';
-import { binding, factsFor, faultLines, fleetOf, hostFacts, valueOf } from '../testing/documents.ts';
-import { OUTLINE } from '../testing/project.ts';
 import { projectOrder } from './order.ts';
 import { whyPortTaken } from './ports.ts';
-import { recipeFor } from './recipe.ts';
 
 const ROUTE = '[route]\nlisten = { port = 8080 }\nnames = ["shop.test"]';
 const textOf = (compose: string, more = ROUTE): string => `schema = "idunn.binding/v1"

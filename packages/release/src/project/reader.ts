@@ -1,11 +1,14 @@
 import { join } from 'node:path';
+import {
+  type Binding,
+  type BuildChoices,
+  outlineIn,
+  PROJECT_STORE,
+  type ProjectOutline,
+  type SourceFacts,
+} from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { ProjectSurvey } from '@idunn/schemas';
-import type { Binding } from '../binding/schema.ts';
-import type { BuildChoices } from '../model/build-choices.ts';
-import { PROJECT_STORE } from '../model/project.ts';
-import type { ProjectOutline } from '../model/project-outline.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
 import type { CommitReader, ProjectOrder } from '../ports/project-port.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
@@ -13,7 +16,6 @@ import type { ReleaseServicePorts } from '../service/ports.ts';
 import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
 import { projectOrder } from './order.ts';
-import { outlineIn } from './plan.ts';
 import { usedAddresses, whyPortTaken } from './ports.ts';
 
 /** A binding's project, and the machine that reads it. */

@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type ArtifactFile, errorPagesIn, type Plan, sealedArtifact } from '@idunn/config';
+import { examplePlan, valueOf } from '@idunn/config/testing';
 import { canonicalJson, digestBytes, digestJson } from '@idunn/kernel';
 import { contractChanges } from '../contracts/documents.ts';
-import type { Plan } from '../model/plan.ts';
-import type { ArtifactFile } from '../model/sealed-release.ts';
-import { errorPagesIn } from '../plan/error-pages.ts';
-import { examplePlan, valueOf } from '../testing/documents.ts';
-import { sealedArtifact } from './artifact.ts';
 import { abridged, LONG_LIST_FILES } from './long-lists.ts';
 import { readReleaseRecord } from './record.ts';
 import { sealedProgram, sealRelease } from './seal.ts';

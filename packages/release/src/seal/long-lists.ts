@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
-import type { ArtifactFile, SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import { type AnyPlan, isStaticPlan } from '../model/site.ts';
-import { ERROR_PAGE_NAMES } from '../plan/error-pages.ts';
-import { regularFile } from './artifact.ts';
+import type { AnyPlan, ArtifactFile, SealedArtifact, SealedRelease } from '@idunn/config';
+import { regularFile } from '@idunn/config/model/artifact';
+import { isStaticPlan } from '@idunn/config/model/site';
+import { ERROR_PAGE_NAMES } from '@idunn/config/plan/error-pages';
 
 /** A record or a provenance statement names at most this many files of an artifact. */
 export const LONG_LIST_FILES = 2_000;

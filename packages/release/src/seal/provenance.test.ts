@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
+import { examplePlan, valueOf } from '@idunn/config/testing';
 import { digestBytes, publicKeyOf, signingKeyFromSeed, verificationKey, verifyEnvelope } from '@idunn/kernel';
-import type { Plan } from '../model/plan.ts';
-import { examplePlan, valueOf } from '../testing/documents.ts';
 import {
   IN_TOTO_PAYLOAD_TYPE,
   NOTHING_OBSERVED,

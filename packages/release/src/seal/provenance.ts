@@ -1,9 +1,8 @@
+import type { AnyPlan, SealedArtifact } from '@idunn/config';
+import { plannedPrograms } from '@idunn/config/model/plan';
+import { planDigest } from '@idunn/config/plan/compile';
 import { canonicalJson, type Digest, type SigningKey, signEnvelope } from '@idunn/kernel';
 import { z } from 'zod';
-import { plannedPrograms } from '../model/plan.ts';
-import type { SealedArtifact } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { planDigest } from '../plan/compile.ts';
 import { hasLongList, listName } from './long-lists.ts';
 
 /** What was observed while the steps ran. */

@@ -1,6 +1,6 @@
+import type { SealedRelease } from '@idunn/config';
 import { DIGEST_PATTERN, type Digest, digestJson } from '@idunn/kernel';
 import { z } from 'zod';
-import type { SealedRelease } from '../model/sealed-release.ts';
 
 const digest = z
   .string()

@@ -1,13 +1,20 @@
+import type {
+  AnyPlan,
+  ImageProgram,
+  LaunchProgram,
+  Plan,
+  SealedArtifact,
+  SealedRelease,
+  StaticPlan,
+} from '@idunn/config';
+import { regularFile, sealedArtifact } from '@idunn/config/model/artifact';
+import { companionLaunch } from '@idunn/config/model/companion';
+import { migrationRuns } from '@idunn/config/model/migration';
+import { isStaticPlan } from '@idunn/config/model/site';
+import { planDigest } from '@idunn/config/plan/compile';
+import { whyErrorPagesUnfit } from '@idunn/config/plan/error-pages';
 import { type Digest, digestBytes, digestJson, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { whyDocumentsUnfit } from '../contracts/documents.ts';
-import { companionLaunch } from '../model/companion.ts';
-import { migrationRuns } from '../model/migration.ts';
-import { type ImageProgram, type LaunchProgram, type Plan } from '../model/plan.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
-import { planDigest } from '../plan/compile.ts';
-import { whyErrorPagesUnfit } from '../plan/error-pages.ts';
-import { regularFile, sealedArtifact } from './artifact.ts';
 import { abridged, longListsOf } from './long-lists.ts';
 
 /** The content of a build. Except for a preview, it includes nothing about a fleet, machine, binding or origin. */

@@ -1,9 +1,9 @@
+import type { Directories } from '@idunn/config';
 import { keptStageDirectory } from '../adapters/kept-stages.ts';
 import { recordIn } from '../adapters/release-record.ts';
 import { releaseDirectory, releasesIn } from '../adapters/release-store.ts';
 import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { toolCacheDirectory } from '../cache/tool-caches.ts';
-import type { Directories } from '../fleet/directories.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
 
 /** The directories of these targets' releases and build caches. Some may not exist. */

@@ -1,23 +1,27 @@
+import {
+  type Binding,
+  type BindingDocument,
+  bindDependency,
+  checkAdmission,
+  checkCapacity,
+  checkLinks,
+  checkRelations,
+  type Declaration,
+  declarationOf,
+  externalOf,
+  FALLBACK_RECIPE,
+  type Fleet,
+  hostQuestions,
+  isFromGit,
+  pinnedRef,
+  type Recipe,
+  recipeFor,
+  refusedFaults,
+} from '@idunn/config';
 import { GUESS_MARK, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isFromGit } from '../binding/generated.ts';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { Binding } from '../binding/schema.ts';
-import { refusedFaults } from '../configuration/fault.ts';
-import type { Fleet } from '../fleet/fleet.ts';
 import { resolveGenerated } from '../generated/resolve.ts';
-import type { Declaration } from '../model/graph.ts';
-import { pinnedRef } from '../model/package.ts';
 import type { PackageSource } from '../package/source.ts';
-import { checkAdmission } from '../plan/admit.ts';
-import { checkCapacity } from '../plan/check-capacity.ts';
-import { checkRelations, declarationOf, externalOf } from '../plan/declaration.ts';
-import { bindDependency } from '../plan/graph.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
-import { checkLinks } from '../plan/links.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
-import { recipeFor } from '../project/recipe.ts';
-import type { Recipe } from '../recipe/schema.ts';
-import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { selectSource } from '../source/selection.ts';
 import { withAssumedTools } from '../tools/grants.ts';
 import type { ReleaseServicePorts } from './ports.ts';

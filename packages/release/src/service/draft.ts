@@ -1,17 +1,25 @@
+import {
+  type BindingDocument,
+  bindTogether,
+  type ConfigFault,
+  compileAnyPlan,
+  type Fleet,
+  faultsOf,
+  hostQuestions,
+  isClusterBinding,
+  isStaticPlan,
+  parseBinding,
+  parseRecipe,
+  placedIn,
+  type RecipeDocument,
+  recipeFor,
+  type SourceFacts,
+  type StartKind,
+  startKindOf,
+  withServerLogins,
+} from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import { isClusterBinding, placedIn } from '../binding/in-cluster.ts';
-import { type BindingDocument, parseBinding } from '../binding/parse.ts';
-import { type ConfigFault, faultsOf } from '../configuration/fault.ts';
-import { bindTogether, type Fleet } from '../fleet/fleet.ts';
-import { type StartKind, startKindOf } from '../model/plan.ts';
-import { isStaticPlan } from '../model/site.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
-import { compileAnyPlan } from '../plan/compile.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
 import type { HostPort } from '../ports/host-port.ts';
-import { recipeFor } from '../project/recipe.ts';
-import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
-import { withServerLogins } from '../servers/logins.ts';
 import { assumingTools } from './tools.ts';
 
 /** The text of a configuration file, and the name that faults show. */

@@ -1,15 +1,19 @@
 // A build leaves out the layers that the target's newest release holds. An empty file in the stage stands for each,
 // and the installation links the real one. A layer of any other release is copied into the stage before it is linked,
 // so the build does not depend on that release.
+
+import {
+  type AnyPlan,
+  IMAGE_LAYERS,
+  isBuiltImage,
+  layersArtifact,
+  type SealedArtifact,
+  sealedArtifact,
+} from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { mayShareFiles } from '../adapters/install-files.ts';
-import type { SealedArtifact } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { isBuiltImage, layersArtifact } from '../plan/dockerfile.ts';
 import type { RunRequest } from '../ports/runner-port.ts';
 import type { HeldFile, LayersOrigin, ReleaseStorePort } from '../ports/stage-port.ts';
-import { IMAGE_LAYERS } from '../recipe/schema.ts';
-import { sealedArtifact } from '../seal/artifact.ts';
 
 export async function heldLayers(releases: ReleaseStorePort, plan: AnyPlan): Promise<readonly HeldFile[]> {
   if (layersArtifact(plan) === undefined || !mayShareFiles(plan)) return [];

@@ -1,6 +1,6 @@
+import { type BindingDocument, parseBinding } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import { stringify } from 'smol-toml';
-import { type BindingDocument, parseBinding } from '../binding/parse.ts';
 
 /** A target that is sealed from Idunn's own installed files instead of a repository: the observer. */
 export interface InstalledTarget {

@@ -1,6 +1,5 @@
+import { type HostFacts, type LaunchContract, programsOf } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type LaunchContract, programsOf } from '../model/plan.ts';
-import type { HostFacts } from '../plan/host-facts.ts';
 
 type HostInterpreter = { readonly path: string; readonly digest: Digest };
 

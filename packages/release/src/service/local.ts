@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Directories, Fleet } from '@idunn/config';
 import { type Clock, type Evidence, type Ids, ok, type SigningKey } from '@idunn/kernel';
 import { createBlobDigests } from '../adapters/blob-digests.ts';
 import { createDigestMemo, type DigestMemo } from '../adapters/digest-memo.ts';
@@ -16,8 +17,6 @@ import { createStepCache } from '../cache/step-cache.ts';
 import { createToolCaches } from '../cache/tool-caches.ts';
 import type { CarriedBuilds } from '../carry/build-store.ts';
 import type { ReleaseMover } from '../carry/mover.ts';
-import type { Directories } from '../fleet/directories.ts';
-import type { Fleet } from '../fleet/fleet.ts';
 import { withGenerated } from '../generated/source.ts';
 import { createPackageSource, type PackageSource, type PackageSourceOptions } from '../package/source.ts';
 import type { OpenRegistry } from '../ports/registry-port.ts';

@@ -1,14 +1,18 @@
+import {
+  type AnyPlan,
+  type BindingDocument,
+  type ConfigFault,
+  checkBindingForAgent,
+  checkBindingForCluster,
+  checkNode,
+  type Fleet,
+  faultAt,
+  featuresOfBinding,
+  isClusterBinding,
+  refusedFaults,
+  type SealedRelease,
+} from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isClusterBinding } from '../binding/in-cluster.ts';
-import type { BindingDocument } from '../binding/parse.ts';
-import { faultAt } from '../configuration/document.ts';
-import { type ConfigFault, refusedFaults } from '../configuration/fault.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { checkNode } from '../plan/check-host.ts';
-import { checkBindingForCluster } from '../plan/cluster.ts';
-import { checkBindingForAgent, featuresOfBinding } from '../plan/other-machine.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { Planned } from '../ports/release-port.ts';
 import type { ToolProvider } from '../ports/tool-port.ts';

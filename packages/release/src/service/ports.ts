@@ -1,15 +1,11 @@
+import type { AnyPlan, BindingDocument, Fleet, OpenDependency, PolicyDocument } from '@idunn/config';
 import type { Clock, Digest, Ids, Outcome, SigningKey } from '@idunn/kernel';
 import type { Roots } from '../adapters/roots.ts';
 import type { AuthorizationStore } from '../authorization/store.ts';
-import type { BindingDocument } from '../binding/parse.ts';
 import type { LastBuilds } from '../cache/last-build.ts';
 import type { ToolCaches } from '../cache/tool-caches.ts';
 import type { CarriedBuilds } from '../carry/build-store.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { OpenDependency } from '../model/graph.ts';
-import type { AnyPlan } from '../model/site.ts';
 import type { PackageSource } from '../package/source.ts';
-import type { PolicyDocument } from '../policy/policy.ts';
 import type { HostPort, OtherMachine } from '../ports/host-port.ts';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { InputPort } from '../ports/input-port.ts';

@@ -1,9 +1,11 @@
+import {
+  type AnyPlan,
+  type ArtifactSpec,
+  type PrebuiltArtifact,
+  type SealedRelease,
+  whyIncomplete,
+} from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { PrebuiltArtifact } from '../model/prebuilt.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { whyIncomplete } from '../plan/choices.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { ReleaseServicePorts } from './ports.ts';

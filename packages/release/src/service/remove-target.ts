@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Directories } from '@idunn/config';
 import type { Clock, Digest } from '@idunn/kernel';
 import { blobsFile } from '../adapters/blob-digests.ts';
 import { absentAsNull, removeTree } from '../adapters/files.ts';
@@ -14,7 +15,6 @@ import { stepCacheDirectory } from '../cache/step-cache.ts';
 import { toolCacheDirectory } from '../cache/tool-caches.ts';
 import { exportedTarget } from '../carry/build-store.ts';
 import { removeCompiled } from '../compiled/entries.ts';
-import type { Directories } from '../fleet/directories.ts';
 import type { RunnerPort } from '../ports/runner-port.ts';
 import { uploadsDirectory } from '../prebuilt/uploads.ts';
 import { targetOf } from '../source/stage-paths.ts';

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Binding, HostFacts } from '@idunn/config';
+import { binding, examplePlan, fleetOf, hostFacts } from '@idunn/config/testing';
 import { digestBytes, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { HostFacts } from '../plan/host-facts.ts';
-import { binding, examplePlan, fleetOf, hostFacts } from '../testing/documents.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { checkRetained } from './retained.ts';
 

@@ -1,16 +1,19 @@
+import {
+  type AnyPlan,
+  type Binding,
+  faultsRefusal,
+  type HostFacts,
+  hostQuestions,
+  isFromGit,
+  PUSHED_ORIGIN,
+  pinnedRef,
+  withCurrentDomains,
+  withdrawnGrants,
+} from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
-import { isFromGit } from '../binding/generated.ts';
-import type { Binding } from '../binding/schema.ts';
-import { faultsRefusal } from '../configuration/fault.ts';
-import { pinnedRef } from '../model/package.ts';
-import { projectOf } from '../model/project.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { withCurrentDomains } from '../plan/domains.ts';
-import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
-import { withdrawnGrants } from '../plan/withdrawn-grants.ts';
 import { hasOnlyAdditions, hasSharedDamage, type Planned, type PlanOrder } from '../ports/release-port.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
-import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { sourceRequest } from '../source/selection.ts';
 import { changedInterpreter } from './interpreters.ts';
 import { accepted, placeOfBinding } from './place.ts';

@@ -1,10 +1,14 @@
+import {
+  type AnyPlan,
+  asksForRebuild,
+  awaitsCarriedBuild,
+  differsOnlyInDomains,
+  differsOnlyInVariables,
+  onlyEntersRegion,
+} from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LastBuild } from '../cache/last-build.ts';
-import { projectOf } from '../model/project.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { awaitsCarriedBuild } from '../plan/choices.ts';
-import { differsOnlyInDomains } from '../plan/domains.ts';
-import { asksForRebuild, differsOnlyInVariables, onlyEntersRegion } from '../plan/same-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { heldLayers } from './image-layers.ts';

@@ -1,8 +1,4 @@
-import { fleetOn } from '../fleet/fleet.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
-import { checkRoots } from '../roots/check.ts';
-import { rootFolders } from '../roots/folders.ts';
+import { type AnyPlan, checkRoots, fleetOn, hostQuestions, rootFolders } from '@idunn/config';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** Commits are fetched before there is a plan, so their place follows the binding, once the machine allows that. */

@@ -1,12 +1,9 @@
+import { type AnyPlan, layersArtifact, planDigest, type SealedArtifact, type SealedRelease } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { mayShareFiles } from '../adapters/install-files.ts';
 import { checkAuthorizedBuild, verifyAuthorization } from '../authorization/frozen.ts';
-import type { SealedArtifact, SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { packageAltered } from '../package/manifest.ts';
 import { isPackagePlan } from '../package/source.ts';
-import { planDigest } from '../plan/compile.ts';
-import { layersArtifact } from '../plan/dockerfile.ts';
 import { hasSharedDamage, type ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { abridged } from '../seal/long-lists.ts';

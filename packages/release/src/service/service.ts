@@ -1,31 +1,36 @@
+import {
+  type AnyPlan,
+  checkHost,
+  checkPlanForAgent,
+  checkPorts,
+  checkStages,
+  explicitWaits,
+  forTrial,
+  hostQuestions,
+  idleLimitWarnings,
+  inputWarnings,
+  isClusterBinding,
+  isFromGit,
+  PUSHED_ORIGIN,
+  planDigest,
+  recipeFor,
+  refusedFaults,
+  type SealedRelease,
+  servicePlan,
+  whyNotAdmitted,
+  withChoices,
+  withPinsOf,
+  withPortsFreed,
+} from '@idunn/config';
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isFromGit } from '../binding/generated.ts';
-import { isClusterBinding } from '../binding/in-cluster.ts';
-import { inputWarnings } from '../compatibility/warnings.ts';
-import { refusedFaults } from '../configuration/fault.ts';
-import type { SealedRelease } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { isPackagePlan, type ResolvedPackage } from '../package/source.ts';
-import { checkPorts, withPortsFreed } from '../plan/check-holding.ts';
-import { checkHost } from '../plan/check-host.ts';
-import { whyNotAdmitted, withChoices } from '../plan/choices.ts';
-import { planDigest, servicePlan } from '../plan/compile.ts';
-import { forTrial } from '../plan/for-trial.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
-import { checkPlanForAgent } from '../plan/other-machine.ts';
-import { withPinsOf } from '../plan/pinned-images.ts';
-import { explicitWaits } from '../plan/waits.ts';
-import { checkStages } from '../policy/share.ts';
 import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService } from '../ports/release-port.ts';
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import type { ToolProvider } from '../ports/tool-port.ts';
 import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
-import { idleLimitWarnings } from '../project/plan.ts';
 import { createProjectReader, notTried } from '../project/reader.ts';
-import { recipeFor } from '../project/recipe.ts';
 import { withCredentials } from '../source/access.ts';
 import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
-import { PUSHED_ORIGIN } from '../source/origin.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
 import { stageId, targetOf } from '../source/stage-paths.ts';
 import { toolWarnings } from '../tools/grants.ts';

@@ -1,13 +1,10 @@
 import { posix } from 'node:path';
+import { type AnyPlan, type ArtifactFile, isWithin, namedBuild } from '@idunn/config';
 import { type Digest, ON_WINDOWS, type Outcome } from '@idunn/kernel';
 import { isWorthSharing } from '../adapters/install-files.ts';
-import type { ArtifactFile } from '../model/sealed-release.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { namedBuild } from '../plan/choices.ts';
 import type { StageId, TreeListener } from '../ports/source-port.ts';
 import { ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { targetOf } from '../source/stage-paths.ts';
-import { isWithin } from '../source/tree-path.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /** While a build stages at most this many blobs that have no cached digest, rewriting the cache costs more. */

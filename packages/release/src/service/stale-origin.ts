@@ -1,5 +1,5 @@
+import type { Binding } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
 import { sourceRequest } from '../source/selection.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 

@@ -1,14 +1,11 @@
+import { type AnyPlan, codeVersionOfPlan, FALLBACK_RECIPE, type PlannedStep, type RunnerGrant } from '@idunn/config';
+import { projectOf } from '@idunn/config/model/project';
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { PlannedStep, RunnerGrant } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { codeVersionOfPlan } from '../plan/pinned-images.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { ProjectStep, RunReport, SourceHistory } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { CachedStep, StepLookup } from '../ports/step-cache-port.ts';
 import { type ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
-import { FALLBACK_RECIPE } from '../source/origin.ts';
 import { stageId } from '../source/stage-paths.ts';
 import type { Collector } from './collect.ts';
 import { layersRequest } from './image-layers.ts';

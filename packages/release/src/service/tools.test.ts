@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PlanInputs } from '../plan/compile.ts';
+import type { PlanInputs } from '@idunn/config';
 import type { ReleaseServicePorts } from './ports.ts';
 import { toolsOfProduction } from './tools.ts';
 

@@ -1,11 +1,14 @@
+import {
+  type AnyPlan,
+  type BindingDocument,
+  compileAnyPlan,
+  hostQuestions,
+  type PinnedTool,
+  type PlanInputs,
+  whyOtherMajor,
+} from '@idunn/config';
 import { digestJson, type Outcome, ok, refused, seen } from '@idunn/kernel';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { PinnedTool } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { compileAnyPlan, type PlanInputs } from '../plan/compile.ts';
-import { hostQuestions } from '../plan/host-facts.ts';
 import type { PlanOrder } from '../ports/release-port.ts';
-import { whyOtherMajor } from '../servers/plan.ts';
 import { networkOf, toolsAsked, withAssumedTools, withToolPrograms, withTools } from '../tools/grants.ts';
 import type { PlannedMachine } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';

@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBinding } from '../binding/parse.ts';
-import type { Binding } from '../binding/schema.ts';
-import { faultsOf } from '../configuration/fault.ts';
-import { boundSecrets } from '../plan/secrets.ts';
+import { type Binding, boundSecrets, faultsOf, PUSHED_ORIGIN, parseBinding, parseOrigin } from '@idunn/config';
 import { accessTo } from './access.ts';
-import { PUSHED_ORIGIN, parseOrigin } from './origin.ts';
 
 const HOST_KEY = `ssh-ed25519 ${'A'.repeat(68)}`;
 const REF = 'ref = "refs/heads/main"';

@@ -1,9 +1,4 @@
-import { inherited } from '../binding/access.ts';
-import type { Binding } from '../binding/schema.ts';
-import type { SecretGrant } from '../model/plan.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
-import { compileSecrets } from '../plan/secrets.ts';
-import { hostKeyOf } from './origin.ts';
+import { type Binding, compileSecrets, hostKeyOf, inherited, type SecretGrant, type SourceFacts } from '@idunn/config';
 
 /** The access settings for one origin. They name a secret, and never contain its value (F30). */
 export interface OriginAccess {

@@ -1,11 +1,15 @@
 import { posix } from 'node:path';
+import {
+  type ArtifactFile,
+  type ArtifactSpec,
+  isWithin,
+  listText,
+  type SealedArtifact,
+  sealedArtifact,
+} from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
-import type { ArtifactSpec } from '../model/plan.ts';
-import type { ArtifactFile, SealedArtifact } from '../model/sealed-release.ts';
-import { listText, sealedArtifact } from '../seal/artifact.ts';
 import { isSealable } from './links.ts';
-import { isWithin } from './tree-path.ts';
 
 /** Makes the build begin again with the whole tree, which also gives the right refusal if there is one. */
 export const NEEDS_WHOLE_TREE: Outcome<never> = refused(

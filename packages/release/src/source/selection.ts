@@ -1,8 +1,7 @@
+import { type Binding, FALLBACK_RECIPE, PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Authorized } from '../authorization/store.ts';
-import type { Binding } from '../binding/schema.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
-import { FALLBACK_RECIPE, PUSHED_ORIGIN } from './origin.ts';
 
 /**
  * Determines the requested commit. A request may name the allowed ref, its short name, or a commit that the ref

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { unsafePath } from '@idunn/config';
+import { binding, docsExample, refusalOf, valueOf } from '@idunn/config/testing';
 import * as fc from 'fast-check';
-import { binding, docsExample, refusalOf, valueOf } from '../testing/documents.ts';
 import { isSealable, staysInside } from './links.ts';
 import { selectSource } from './selection.ts';
 import { stagePaths } from './stage-paths.ts';
-import { unsafePath } from './tree-path.ts';
 
 fc.configureGlobal({ seed: 1 });
 

@@ -1,13 +1,12 @@
+import { type AnyPlan, parsePolicy } from '@idunn/config';
+import { valueOf } from '@idunn/config/testing';
 import { canonicalJson, digestBytes, publicKeyOf, type SigningKey, signingKeyFromSeed } from '@idunn/kernel';
 import { signBuildExport } from '../carry/statement.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { descriptorOf, LAYER_TYPES, packageManifest } from '../package/manifest.ts';
-import { parsePolicy } from '../policy/policy.ts';
 import { signedProvenance } from '../seal/provenance.ts';
 import { buildContent } from '../seal/seal.ts';
 import { makeReferrers } from '../trust/attestation.ts';
 import type { PackageEvidence } from '../trust/facts.ts';
-import { valueOf } from './documents.ts';
 
 export const keyOf = (seed: number): SigningKey => signingKeyFromSeed(Buffer.alloc(32, seed).toString('base64'));
 export const publicOf = (key: SigningKey): string => publicKeyOf(key.privateKey);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PinnedTool } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
+import type { AnyPlan, PinnedTool } from '@idunn/config';
 import { withTools } from './grants.ts';
 
 test('JAVA_HOME is where conda-forge puts that version', () => {

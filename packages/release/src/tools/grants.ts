@@ -1,10 +1,15 @@
 import { dirname, join } from 'node:path';
+import type {
+  AnyPlan,
+  Binding,
+  BindingDocument,
+  LaunchPart,
+  LaunchValue,
+  PinnedTool,
+  Recipe,
+  RunnerGrant,
+} from '@idunn/config';
 import { NETWORK_VARIABLES, TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
-import type { BindingDocument } from '../binding/parse.ts';
-import type { Binding } from '../binding/schema.ts';
-import type { LaunchPart, LaunchValue, PinnedTool, RunnerGrant } from '../model/plan.ts';
-import type { AnyPlan } from '../model/site.ts';
-import type { Recipe } from '../recipe/schema.ts';
 import { hostInterpreters } from '../service/interpreters.ts';
 import { gapsOf } from './gaps.ts';
 import { isVersionOf } from './versions.ts';

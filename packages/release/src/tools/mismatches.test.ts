@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBinding } from '../binding/parse.ts';
-import { parseRecipe } from '../recipe/parse.ts';
+import { parseBinding, parseRecipe } from '@idunn/config';
 import { type VersionFacts, versionWarnings } from './mismatches.ts';
 
 function warningsOf(facts: Partial<VersionFacts>, { tools = '', bound = '' } = {}): string {

@@ -1,11 +1,8 @@
 // `init` copies a version into the recipe once. So each plan compares the repository's files with what will run.
 import { posix } from 'node:path';
+import { type Binding, hostProgramsOf, type PinnedTool, programsAsked, type Recipe } from '@idunn/config';
 import { TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { type AskedVersion, satisfies, singleVersion, versionsAsked } from '@idunn/kernel/versions';
-import type { Binding } from '../binding/schema.ts';
-import type { PinnedTool } from '../model/plan.ts';
-import { hostProgramsOf } from '../plan/host-facts.ts';
-import { programsAsked, type Recipe } from '../recipe/schema.ts';
 
 export interface VersionFacts {
   readonly recipe: Recipe;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { PinnedTool } from '@idunn/config';
 import {
   type Clock,
   digestJson,
@@ -13,7 +14,6 @@ import {
 } from '@idunn/kernel';
 import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import { followLink, rootLink } from '../adapters/root-links.ts';
-import type { PinnedTool } from '../model/plan.ts';
 import type { ToolInstaller, ToolOrder, ToolPort } from '../ports/tool-port.ts';
 import { createLanes } from '../service/work.ts';
 

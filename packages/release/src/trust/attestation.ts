@@ -1,3 +1,4 @@
+import { type Publisher, rawPublicKey } from '@idunn/config';
 import {
   canonicalJson,
   type Digest,
@@ -17,7 +18,6 @@ import { jsonOf, PACKAGE_LIMITS } from '../package/manifest.ts';
 import { IN_TOTO_PAYLOAD_TYPE } from '../seal/provenance.ts';
 import { readComponents } from './cyclonedx.ts';
 import type { PackageReferrer } from './facts.ts';
-import { type Publisher, rawPublicKey } from './schema.ts';
 
 /** A referrer with an in-toto statement in a DSSE envelope, and the public key that signed it. */
 export const ATTESTATION_TYPE = 'application/vnd.idunn.attestation.v1+json';

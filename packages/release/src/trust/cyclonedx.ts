@@ -1,6 +1,6 @@
+import { type Purl, parsePurl } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { type Purl, parsePurl } from './purl.ts';
 
 const COMPONENT_LIMIT = 100_000;
 

@@ -1,5 +1,5 @@
+import type { Publisher, TrustPolicy } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { Publisher, TrustPolicy } from './schema.ts';
 
 /** The part of a policy that the trust checks read. */
 export interface NamedTrust {

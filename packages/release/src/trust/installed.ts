@@ -1,10 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { AnyPlan, Binding, NamedPolicy } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Binding } from '../binding/schema.ts';
-import type { AnyPlan } from '../model/site.ts';
 import { HELD, heldPackage, packagesDirectory, placeOf } from '../package/held.ts';
-import type { NamedPolicy } from '../policy/policy.ts';
 import type { TrustFacts } from './facts.ts';
 import { judgeOwnBuild, judgePackage } from './judge.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { examplePlan, faultLines, refusalOf, valueOf } from '@idunn/config/testing';
 import type { Outcome } from '@idunn/kernel';
 import { builderIdOf } from '../seal/provenance.ts';
-import { examplePlan, faultLines, refusalOf, valueOf } from '../testing/documents.ts';
 import { keyOf, packageOf, parseTrust, publicOf, signedAlso, trusting } from '../testing/trusted-package.ts';
 import { makeReferrers } from './attestation.ts';
 import { judgeOwnBuild, judgePackage } from './judge.ts';

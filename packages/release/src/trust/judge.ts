@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { AnyPlan } from '../model/site.ts';
 import { jsonOf, ociManifest, packageAltered } from '../package/manifest.ts';
 import { builderIdOf } from '../seal/provenance.ts';
 import { type NamedTrust, type PackageEvidence, policyFile, type TrustFacts } from './facts.ts';

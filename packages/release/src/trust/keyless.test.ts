@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { refusalOf, valueOf } from '@idunn/config/testing';
 import { digestBytes } from '@idunn/kernel';
-import { refusalOf, valueOf } from '../testing/documents.ts';
 import { trusting } from '../testing/trusted-package.ts';
 import { judgePackage } from './judge.ts';
 

@@ -1,10 +1,10 @@
+import type { TrustPolicy } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, verificationKey, verifyEnvelope } from '@idunn/kernel';
 import { z } from 'zod';
 import { openBuildExport, statementOf } from '../carry/statement.ts';
 import { jsonOf } from '../package/manifest.ts';
 import { IN_TOTO_PAYLOAD_TYPE } from '../seal/provenance.ts';
 import { type PackageEvidence, type TrustFacts, tomlEntry } from './facts.ts';
-import type { TrustPolicy } from './schema.ts';
 import type { Signatures } from './signatures.ts';
 
 /** Where a build's bytes come from, as proven by Git here or attested by a trusted builder. */

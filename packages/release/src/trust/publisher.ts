@@ -1,7 +1,7 @@
+import type { Publisher } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { SIGNATURE_PREDICATE } from './attestation.ts';
 import { publisherText, type TrustFacts, tomlEntry } from './facts.ts';
-import type { Publisher } from './schema.ts';
 import type { Signatures } from './signatures.ts';
 
 const SHOWN_LIMIT = 3;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { refusalOf, valueOf } from '@idunn/config/testing';
 import { digestBytes } from '@idunn/kernel';
-import { refusalOf, valueOf } from '../testing/documents.ts';
 import { keyOf } from '../testing/trusted-package.ts';
 import { makeReferrers, readSbomFile, SBOM_PREDICATE } from './attestation.ts';
 import { checkSbom } from './sbom.ts';

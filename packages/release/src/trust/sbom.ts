@@ -1,10 +1,9 @@
+import { covers, type Publisher, parsePurl, type TrustPolicy } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { SBOM_PREDICATE } from './attestation.ts';
 import { readComponents } from './cyclonedx.ts';
 import { publisherText, type TrustFacts } from './facts.ts';
 import { isAmong } from './publisher.ts';
-import { covers, parsePurl } from './purl.ts';
-import type { Publisher, TrustPolicy } from './schema.ts';
 import type { Signatures } from './signatures.ts';
 
 const SHOWN_LIMIT = 5;

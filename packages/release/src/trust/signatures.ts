@@ -1,8 +1,8 @@
+import type { TrustPolicy } from '@idunn/config';
 import { decodeJson, type Outcome, ok, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { ATTESTATION_TYPE, type Attestation, openKeyed } from './attestation.ts';
 import type { PackageEvidence } from './facts.ts';
-import type { TrustPolicy } from './schema.ts';
 
 /** Both spellings of the media type have this prefix: `….bundle.v0.3+json` and `….bundle+json;version=0.2`. */
 const BUNDLE_TYPE = 'application/vnd.dev.sigstore.bundle';

@@ -1,6 +1,6 @@
+import type { StateStore } from '@idunn/config';
 import type { Clock, Digest, Outcome, Refusal, Timers } from '@idunn/kernel';
 import type { BlobBucket, Copies } from '@idunn/region';
-import type { StateStore } from '@idunn/release';
 import type { StoreCopier, StorePlace } from './store-copier.ts';
 
 /** A service's state, according to the plan of its installed package. */

@@ -1,7 +1,7 @@
 import { constants, lstat, open, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { isServerKind } from '@idunn/config/traits';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import { isServerKind } from '@idunn/release/traits';
 import { must } from './attempt.ts';
 import { makePrivate } from './notes.ts';
 import type { CopiesOptions } from './options.ts';

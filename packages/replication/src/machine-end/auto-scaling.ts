@@ -1,6 +1,6 @@
+import { addressOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { GroupMember, GroupVerdict, MachineGroup } from '@idunn/region';
-import { addressOf } from '@idunn/release';
 import { describeInstance } from './aws-ec2.ts';
 import { type AwsOptions, askAws, xmlText, xmlTexts } from './aws-query.ts';
 import { type Ec2Instance, instanceOf } from './ec2-identity.ts';

@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import type { Plan } from '@idunn/config';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { accountOf, groupOf, type Plan } from '@idunn/release';
+import { accountOf, groupOf } from '@idunn/release';
 import type { MemberContext } from './member.ts';
 
 const SYSTEM_PROGRAMS = '/usr/sbin:/usr/bin:/sbin:/bin';

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { type BindingDocument, bindTogether, isStaticPlan, parseBinding } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type BindingDocument, bindTogether, isStaticPlan, parseBinding, rebasedText } from '@idunn/release';
+import { rebasedText } from '@idunn/release';
 import { claimOf, isHome, type PackagesOptions } from './context.ts';
 import { keptManifest } from './fetch.ts';
 import { keepText, readText } from './files.ts';

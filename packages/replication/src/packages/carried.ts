@@ -1,6 +1,7 @@
+import type { RouteTls, SecretGrant } from '@idunn/config';
 import { type Digest, decryptFor, digestJson, encryptFor } from '@idunn/kernel';
 import type { SentSecrets } from '@idunn/region';
-import { type RouteTls, rebased, type SecretGrant } from '@idunn/release';
+import { rebased } from '@idunn/release';
 import { filesOf, keepText, readText } from './files.ts';
 import { derivedKey, type RegionKey, readRegionKeys } from './region-key.ts';
 

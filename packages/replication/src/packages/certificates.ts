@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { type AnyPlan, rebased } from '@idunn/release';
+import type { AnyPlan } from '@idunn/config';
+import { rebased } from '@idunn/release';
 import { ANY_FLEET, type Bundle, type Carried, sourceId } from './carried.ts';
 import type { PackagesOptions } from './context.ts';
 import { filesOf, keepText, readText } from './files.ts';

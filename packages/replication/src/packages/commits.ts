@@ -1,7 +1,8 @@
 // Carries the commits that another member cannot fetch from an origin. The bucket has them as Git packs: a base with a
 // whole history, and for each later commit what it adds to that base.
+
+import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
-import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/release';
 import { type PackagesOptions, required, unreachable } from './context.ts';
 import { PACKAGE_KEYS } from './manifest.ts';
 

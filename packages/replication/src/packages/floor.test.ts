@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { checkPlanFitsFloor } from './floor.ts';
 
 test('a service with a database server needs a region in which no member is older than format 3', () => {

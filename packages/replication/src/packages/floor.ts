@@ -1,6 +1,6 @@
+import { type AnyPlan, isStaticPlan, type Plan, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_3 } from '@idunn/region';
-import { type AnyPlan, isStaticPlan, type Plan, traitsOf } from '@idunn/release';
 
 /**
  * An older member would start a plan without the parts that it does not know, or fail to route it. Other new keys of

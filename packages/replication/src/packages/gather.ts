@@ -1,5 +1,5 @@
+import { type AnyPlan, boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/config';
 import { removedSecrets, storedNames } from '@idunn/region';
-import { type AnyPlan, boundSecrets, type SecretGrant, withCommandSecrets } from '@idunn/release';
 import { type Bundle, type Carried, sourceId } from './carried.ts';
 import { gatherCertificates } from './certificates.ts';
 import type { PackagesOptions } from './context.ts';

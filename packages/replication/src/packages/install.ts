@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers';
+import { type AnyPlan, hasOwnUser, isStaticPlan, type SealedRelease } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, hasOwnUser, isStaticPlan, rebasedPlan, type SealedRelease } from '@idunn/release';
+import { rebasedPlan } from '@idunn/release';
 import { makeAccounts } from './accounts.ts';
 import { arrivingBinding, placeBinding } from './binding.ts';
 import { downloadCommit } from './commits.ts';

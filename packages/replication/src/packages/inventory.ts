@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import { filesOf, keepText, readText } from './files.ts';
 
 /** A package that this machine stored or installed. */

@@ -1,3 +1,4 @@
+import { type AnyPlan, IMAGE_ORIGIN, type Plan, traitsOf } from '@idunn/config';
 import {
   canonicalJson,
   type Digest,
@@ -12,7 +13,7 @@ import {
   verifyEnvelope,
 } from '@idunn/kernel';
 import type { Needs } from '@idunn/region';
-import { type AnyPlan, hostInterpreters, IMAGE_ORIGIN, type Plan, traitsOf } from '@idunn/release';
+import { hostInterpreters } from '@idunn/release';
 import { hexOf } from './files.ts';
 import type { CarriedAcme } from './member.ts';
 

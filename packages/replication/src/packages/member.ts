@@ -1,5 +1,6 @@
+import type { AnyPlan, Directories, Fleet, SecretGrant } from '@idunn/config';
 import type { Clock, Digest, KeyFile, Outcome, Timers } from '@idunn/kernel';
-import type { AnyPlan, Directories, Fleet, ReleaseMover, SecretGrant } from '@idunn/release';
+import type { ReleaseMover } from '@idunn/release';
 
 // What packages need of the daemon on a member of a region.
 

@@ -1,5 +1,5 @@
+import { type AnyPlan, boundSecrets, type RouteContract, type SecretGrant } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type AnyPlan, boundSecrets, type RouteContract, type SecretGrant } from '@idunn/release';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';

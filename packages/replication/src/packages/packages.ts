@@ -1,7 +1,8 @@
 import { basename, dirname } from 'node:path';
+import { explicitWaits, parseBinding, withMoveHold } from '@idunn/config';
 import { type Digest, findProgram, type Outcome, ok, within } from '@idunn/kernel';
 import type { Needs, Trouble } from '@idunn/region';
-import { createLanes, explicitWaits, parseBinding, rebased, withMoveHold } from '@idunn/release';
+import { createLanes, rebased } from '@idunn/release';
 import { type LiveVersion, readCarried } from './carried.ts';
 import { followCommit } from './commits.ts';
 import { claimOf, isHome, orNotKept, type PackagesOptions } from './context.ts';

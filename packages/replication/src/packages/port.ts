@@ -1,6 +1,6 @@
+import type { AnyPlan, MovableRoute, RegionContract, SealedRelease, StateContract } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { Packages } from '@idunn/region';
-import type { AnyPlan, MovableRoute, RegionContract, SealedRelease, StateContract } from '@idunn/release';
 
 /** A package as this machine runs it: this machine's own plan, and the release sealed here under that plan. */
 export interface LocalPackage {

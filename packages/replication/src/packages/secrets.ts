@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { boundSecrets } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_2, secretsToDrop, storedNames } from '@idunn/region';
-import { boundSecrets } from '@idunn/release';
 import {
   type Bundle,
   type Carried,

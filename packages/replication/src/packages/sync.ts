@@ -1,6 +1,6 @@
+import { PUSHED_ORIGIN } from '@idunn/config';
 import { Loop, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Trouble } from '@idunn/region';
-import { PUSHED_ORIGIN } from '@idunn/release';
 import { isEdited, placeBinding, placeRelatedBinding } from './binding.ts';
 import { readCarried, SECRETS_PREFIX } from './carried.ts';
 import { placeCertificates } from './certificates.ts';

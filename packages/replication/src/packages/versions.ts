@@ -1,6 +1,7 @@
 // Which release was live before the current one. A machine's records know that only since the service came to it.
+
+import { type AnyPlan, differsOnlyInDomains, pinnedRef } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type AnyPlan, differsOnlyInDomains, pinnedRef } from '@idunn/release';
 import { type LiveVersion, readCarried } from './carried.ts';
 import type { PackagesOptions } from './context.ts';
 import { readInventory } from './inventory.ts';

@@ -1,6 +1,6 @@
 import type { ClientHttp2Session, Settings } from 'node:http2';
 import type { Socket } from 'node:net';
-import type { ListenAddress } from '@idunn/release';
+import type { ListenAddress } from '@idunn/config';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import { addressText } from '../model/place.ts';

@@ -1,4 +1,4 @@
-import type { ListenAddress, RouteContract } from '@idunn/release';
+import type { ListenAddress, RouteContract } from '@idunn/config';
 
 /** The protocol on an address. Routes can share an address only if they use the same one. */
 export type PlaceKind = 'http' | 'https' | 'tcp' | 'tls' | 'redirect';

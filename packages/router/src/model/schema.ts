@@ -1,5 +1,5 @@
 import type { RouteMember } from '@idunn/authority';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { z } from 'zod';
 import { LIMITS } from '../limits.ts';
 import { PREFIX } from './prefix.ts';

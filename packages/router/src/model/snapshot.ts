@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { clashes, placesOf } from './place.ts';
 

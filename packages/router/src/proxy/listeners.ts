@@ -1,8 +1,8 @@
 import { createServer, type Server } from 'node:net';
 import type { SecureContext, TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls';
+import type { ListenAddress } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { listeningOn } from '@idunn/kernel/ownership';
-import type { ListenAddress } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
 import { excludes, nameOf, placesOf, type RouteAddress } from '../model/place.ts';

@@ -1,4 +1,4 @@
-import type { RouteContract, RouteLimits } from '@idunn/release';
+import type { RouteContract, RouteLimits } from '@idunn/config';
 import { LIMITS } from '../limits.ts';
 import { AFFORDABLE_REQUESTS } from './descriptors.ts';
 import type { RefusalCode } from './own-answer.ts';

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { HoldOptions, QuiesceOptions, RouteMember } from '@idunn/authority';
+import type { RouteContract, RouteLimits } from '@idunn/config';
 import type { Clock, Timers } from '@idunn/kernel';
-import type { RouteContract, RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS, WAKE_MS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';

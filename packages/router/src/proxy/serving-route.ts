@@ -1,5 +1,5 @@
+import type { RouteLimits } from '@idunn/config';
 import type { Clock, Timers } from '@idunn/kernel';
-import type { RouteLimits } from '@idunn/release';
 import type { RequestHead } from '../http/request-head.ts';
 import type { Log } from '../log.ts';
 import type { Sleep } from '../model/route-settings.ts';

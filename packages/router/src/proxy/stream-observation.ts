@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import type { Timers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { nameToAsk, reachable } from '../model/place.ts';
 import { peerText, type Streams } from './stream.ts';

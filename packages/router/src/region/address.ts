@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
+import type { ListenAddress } from '@idunn/config';
 import { isPrivateAddress, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 
 /**
  * Parses `IP:PORT` or `[IP]:PORT`. A host name is refused, because it could resolve to a public address at any time.

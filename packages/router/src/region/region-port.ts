@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';
+import type { ListenAddress } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 import type { Forwarding } from '../http/peer.ts';
 import { ClientConnection } from '../http1/client-connection.ts';
 import { LIMITS } from '../limits.ts';

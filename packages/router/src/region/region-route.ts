@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { RouteContract } from '@idunn/config';
 import type { Turns } from '@idunn/kernel';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { placesOf } from '../model/place.ts';
 import type { Places } from '../places.ts';

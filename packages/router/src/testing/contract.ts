@@ -1,5 +1,5 @@
 import { createServer, type ListenOptions, type Server } from 'node:net';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 
 /**
  * Ports for listeners that end and come back. They lie below the range from which the kernel serves outgoing

@@ -1,8 +1,8 @@
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CertificateState } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import type { Log } from '../log.ts';
 import { acmeFiles, Challenges } from './acme.ts';

@@ -3,8 +3,8 @@ import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
+import type { RouteTls } from '@idunn/config';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { RouteTls } from '@idunn/release';
 import { LIMITS } from '../limits.ts';
 import { placeholderCredentials } from './placeholder.ts';
 

@@ -19,7 +19,7 @@ import type { listenAddress, route, routeLimits, routeTls, site, siteHeaders } f
 import type { fileSecret, secret, storedSecret } from './secret.ts';
 import type { postgresStore, region, rehearsal, state, stateStore } from './state.ts';
 
-// The parts of a plan as `@idunn/release` and the engine see them. Each field is described at its schema.
+// The parts of a plan as `@idunn/config` and the engine see them. Each field is described at its schema.
 
 /** Read-only at every depth. A field is absent or has a value, as in JSON: it is never `undefined`. */
 type Frozen<T> = { readonly [K in keyof T]: Frozen<Exclude<T[K], undefined>> };

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { ONLY_PORT } from '../world/life.ts';
 import type { TargetShape } from '../world/sources.ts';
 import type { Judged, Violation } from './judged.ts';

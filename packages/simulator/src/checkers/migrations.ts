@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { Entry } from '../world/ledger.ts';
 import type { MigrationDeed } from '../world/migrations.ts';
 import type { World } from '../world/world.ts';

@@ -1,5 +1,5 @@
 import type { TransactionRecord } from '@idunn/authority';
-import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutPolicy } from '@idunn/config';
 import type { Entry } from '../world/ledger.ts';
 import type { ShareChange, SharedRequest } from '../world/traffic.ts';
 import type { World } from '../world/world.ts';

@@ -1,5 +1,5 @@
 import type { decide, decideContinuity } from '@idunn/authority';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { READS, TWO_STAGES } from '../staging.ts';
 import type { Behaviour } from '../world/behaviour.ts';
 import { planFor, refOf, type TargetShape } from '../world/sources.ts';

@@ -7,8 +7,9 @@ import type {
   ObserverPort,
   RoutePort,
 } from '@idunn/authority';
+import type { Plan, StateContract } from '@idunn/config';
 import { absent, digestJson, type Evidence, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { type Plan, type ReleasePort, type StateContract } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { digestOf, sealedFor } from '../world/sources.ts';
 import type { Draft } from './draft.ts';
 import type { CompiledRefs } from './kinds.ts';

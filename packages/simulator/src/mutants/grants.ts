@@ -1,6 +1,6 @@
 import type { EnginePorts } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { twoDeploys } from '../scenario.ts';
 import { refOf } from '../world/sources.ts';
 import type { Mutant } from './mutant.ts';

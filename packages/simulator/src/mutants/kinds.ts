@@ -1,6 +1,6 @@
 import { type Decision, type DeployEvidence, decide, type EnginePorts, type TransactionRecord } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { ALONE, diesOnce, GATED, type Scenario, twoDeploys } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
 

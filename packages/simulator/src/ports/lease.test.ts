@@ -1,7 +1,7 @@
 import type { LeasePort } from '@idunn/authority';
 import { leasePortContract } from '@idunn/authority/testing';
+import type { StateStore } from '@idunn/config';
 import { contractsThrough } from '@idunn/machine/testing';
-import type { StateStore } from '@idunn/release';
 import { dice } from '../seed.ts';
 import { VirtualTime } from '../virtual-time.ts';
 import { World } from '../world/world.ts';

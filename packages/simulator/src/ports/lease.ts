@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LeasePort, LeaseRow, LeaseRows, MachinePorts, OwnerClaim, SwapAnswer } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, type Refusal, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Process } from '../world/process.ts';
 import { ELSEWHERE } from '../world/sources.ts';
 import type { StateRoot, World } from '../world/world.ts';

@@ -1,6 +1,6 @@
 import type { MigrationEnd, MigrationGrant, MigrationPort } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { Scenario } from '../scenario.ts';
 import { MENDED } from '../world/migrations.ts';
 import { revisionOf } from '../world/sources.ts';

@@ -1,6 +1,6 @@
 import type { LeasePort, LeaseRow, SwapAnswer, SwapRequest } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Scenario } from '../scenario.ts';
 import type { DatabaseRole } from '../world/database.ts';
 import { DATABASE } from '../world/postgres-plan.ts';

@@ -1,12 +1,6 @@
+import type { Plan, SealedRelease } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import {
-  onlyService,
-  type Plan,
-  type Planned,
-  type ReleaseCheck,
-  type ReleasePort,
-  type SealedRelease,
-} from '@idunn/release';
+import { onlyService, type Planned, type ReleaseCheck, type ReleasePort } from '@idunn/release';
 import { askedFor } from '../world/repository.ts';
 import { behaviourOf, digestOf, planFor, sealedFor, shapeAt, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';

@@ -1,6 +1,6 @@
 import type { EnginePorts } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Evidence, unknown } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Unreadable, World } from '../world/world.ts';
 
 const targetOf = ({ root }: StateContract): string => root.slice('/state/'.length);

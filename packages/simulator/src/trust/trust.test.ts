@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide, type EnginePorts, type PolicyPort } from '@idunn/authority';
+import type { NamedPolicy } from '@idunn/config';
 import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { NamedPolicy } from '@idunn/release';
 import { ALONE, diesOnce, GATED, type Scenario, twoDeploys } from '../scenario.ts';
 import { dice } from '../seed.ts';
 import type { Broken } from '../simulation.ts';

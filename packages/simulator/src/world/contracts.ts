@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 
 /**
  * The contract of each revision, starting at 1, with one letter per operation. `null` means no contract. The simulated

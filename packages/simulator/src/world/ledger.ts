@@ -1,7 +1,7 @@
 import type { Command, HomeStanding, OutcomeName, Withdrawal } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import type { Batch } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
 import type { LifeDeed } from '../life-orders.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { DatabaseDeed } from './database.ts';

@@ -1,5 +1,5 @@
 import type { MigrationEnd } from '@idunn/authority';
-import type { Plan, PlannedMigration } from '@idunn/release';
+import type { Plan, PlannedMigration } from '@idunn/config';
 
 export const [OLD_SCHEMA, NEW_SCHEMA] = ['events-v1', 'events-v2'];
 /** From this revision on, a build's migration is fixed and succeeds. */

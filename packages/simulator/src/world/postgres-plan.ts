@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 
 /** The id of a simulated PostgreSQL store. Its row is kept, and checked, like that of a lease file. */
 export const DATABASE = 'lease';

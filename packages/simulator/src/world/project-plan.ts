@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 
 /** A Compose project. The target's process stands for the website's container. */
 export interface SimulatedProject {

@@ -1,5 +1,5 @@
+import { compilePlan, type Fleet, type HostFacts, type Plan, parseBinding, parseRecipe } from '@idunn/config';
 import { digestBytes, type Outcome, seen } from '@idunn/kernel';
-import { compilePlan, type Fleet, type HostFacts, type Plan, parseBinding, parseRecipe } from '@idunn/release';
 import type { Behaviour, GREEDY } from './behaviour.ts';
 import { behaviourOf, commitOf, digestOf } from './sources.ts';
 

@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { SimulatedPostgres } from './postgres-plan.ts';
 
 /** A target with `shared_writers`. Beside PostgreSQL, `postgres` says how it migrates. */

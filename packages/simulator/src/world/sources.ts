@@ -1,6 +1,6 @@
+import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '@idunn/config';
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
-import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '@idunn/release';
 import type { Behaviour } from './behaviour.ts';
 import { contractsAt } from './contracts.ts';
 import { type SimulatedMigration, withMigration } from './migrations.ts';

@@ -1,6 +1,6 @@
 import type { BackupVersion, LeaseRow, OwnerClaim, ReleaseRecord, RouteMember } from '@idunn/authority';
+import type { Plan, SealedRelease } from '@idunn/config';
 import type { Activation, Expected, IncarnationKey } from '@idunn/readiness';
-import type { Plan, SealedRelease } from '@idunn/release';
 import type { Dice } from '../seed.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import type { Behaviour } from './behaviour.ts';

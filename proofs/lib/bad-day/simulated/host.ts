@@ -8,8 +8,8 @@ import type {
   RestorePort,
   StateChange,
 } from '@idunn/authority';
+import { traitsOf } from '@idunn/config';
 import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
 import type { Life, World } from '@idunn/simulator/testing';
 import { type Data, type Disk, migrate, missingFrom, showsPage } from './data.ts';
 import { SERVICE, type Sources, variableOf } from './sources.ts';

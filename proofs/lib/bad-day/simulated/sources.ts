@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type BindingDocument, type Plan, parseBinding } from '@idunn/release';
+import { type BindingDocument, type Plan, parseBinding } from '@idunn/config';
 import { commitOf, GATED, planFor, sealedFor, type TargetShape, type World } from '@idunn/simulator/testing';
 import type { Sequence, Store } from '../sequence.ts';
 import { type Code, VARIABLE } from '../server.ts';

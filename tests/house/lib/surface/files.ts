@@ -28,7 +28,7 @@ interface Reader {
 const read = (reader: Reader): Schema => reader.toJSONSchema({ io: 'input', unrepresentable: 'any' });
 
 async function sections(path: string, name: string): Promise<Schema> {
-  const shape = Object.entries(await imported<Readonly<Record<string, Reader>>>(`release/src/${path}`, name));
+  const shape = Object.entries(await imported<Readonly<Record<string, Reader>>>(`config/src/${path}`, name));
   const required = shape.flatMap(([section, reader]) => (reader.isOptional() ? [] : [section]));
   const properties = Object.fromEntries(shape.map(([section, reader]) => [section, read(reader)]));
   return { type: 'object', properties, required };

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { Handover } from '../../records/handover.ts';
 import { overlapsAfterGrant } from '../../records/migration.ts';
 import type { Deployable, Launch } from '../../records/replica.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Moment, type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { ActivationRecord } from '../../records/operation.ts';
 import type { Deployable, Launch, ObservedLaunch } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LONG_HOLD_MS } from '@idunn/release';
+import { LONG_HOLD_MS } from '@idunn/config';
 import { answered, evidence, NEW, TARGET, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';

@@ -1,4 +1,4 @@
-import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/release';
+import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/config';
 import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';

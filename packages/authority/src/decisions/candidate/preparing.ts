@@ -1,15 +1,15 @@
-import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import { deriveExpected, incarnationKey } from '@idunn/readiness';
 import {
   type AnyPlan,
   awaitsCarriedBuild,
   type BuildChoices,
-  type Planned,
   projectOf,
   traitsOf,
   whyIncomplete,
   withRehearsalTime,
-} from '@idunn/release';
+} from '@idunn/config';
+import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
+import { deriveExpected, incarnationKey } from '@idunn/readiness';
+import type { Planned } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
 import { fencedMigration } from '../../records/migration.ts';
 import { type Deployable, deployableOf, imagesMarkOf } from '../../records/replica.ts';

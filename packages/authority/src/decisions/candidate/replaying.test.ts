@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pinnedRef } from '@idunn/release';
+import { pinnedRef } from '@idunn/config';
 import { DEFAULT_CAPABILITIES } from '../../ports/capabilities.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { answered, evidence, NEW, OLD, transaction } from '../../testing/samples.ts';

@@ -1,4 +1,4 @@
-import { pinnedRef, traitsOf, withRehearsalTime } from '@idunn/release';
+import { pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

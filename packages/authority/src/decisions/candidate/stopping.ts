@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf, runsBeside, unprovableEnd, unrecordedBlocker, untakeable } from '../checks/lease-check.ts';
 import { runsBeforeGrant, standsAlone } from '../checks/strategy.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { OwnerClaim } from '../../ports/lease-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';

@@ -1,5 +1,6 @@
+import { codeVersionOf, traitsOf } from '@idunn/config';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import { type ContractComparison, codeVersionOf, traitsOf } from '@idunn/release';
+import type { ContractComparison } from '@idunn/release';
 import type { Deployable } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

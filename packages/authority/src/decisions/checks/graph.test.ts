@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { nodeOf, type Plan, type PlannedDependency } from '@idunn/release';
+import { nodeOf, type Plan, type PlannedDependency } from '@idunn/config';
 import type { GraphEvidence, NeighbourRelease } from '../../model/graph-evidence.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, laterBy, NEW, NOW, transaction } from '../../testing/samples.ts';

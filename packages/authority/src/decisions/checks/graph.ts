@@ -1,6 +1,6 @@
+import { nodeOf, type Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { clashOf, hardDependencies, needText } from '@idunn/readiness';
-import { nodeOf, type Plan } from '@idunn/release';
 import { isAfterBoot, type TransactionRecord } from '../../records/transaction.ts';
 import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';

@@ -1,5 +1,5 @@
+import { type Plan, traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type Plan, traitsOf } from '@idunn/release';
 import type { ObservedLaunch } from '../../records/replica.ts';
 import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
 import { interpreterChanged } from './sealed.ts';

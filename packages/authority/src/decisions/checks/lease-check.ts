@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { describeLaunch } from '../../ports/handle.ts';
 import type { LeasePosition } from '../../records/handover.ts';

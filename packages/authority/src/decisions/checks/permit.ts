@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { ReleaseRecord } from '../../records/release.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { absent, type Digest, digestJson, refusal, seen, unknown } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import {
   alive,
   answered,

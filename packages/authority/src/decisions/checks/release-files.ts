@@ -1,5 +1,6 @@
+import type { Plan } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
-import type { AddedFiles, Plan, ReleaseCheck } from '@idunn/release';
+import type { AddedFiles, ReleaseCheck } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';

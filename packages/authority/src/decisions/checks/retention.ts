@@ -1,5 +1,5 @@
+import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/release';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import { deployableOf } from '../../records/replica.ts';
 import { type Admission, type Admitted, RETAINED_LIMIT, type TargetRecord } from '../../records/target.ts';

@@ -1,5 +1,5 @@
+import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/config';
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, differsOnlyInDomains, type Plan } from '@idunn/release';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { LeaseRows } from '../../ports/lease-port.ts';
 import { type Admission, lastServed, type TargetRecord } from '../../records/target.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RouteContract } from '@idunn/config';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import type { RouteState } from '../../ports/route-port.ts';
 import { routeTroubles } from './route-troubles.ts';
 

@@ -1,5 +1,5 @@
+import type { RouteContract } from '@idunn/config';
 import type { Evidence } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import type { RouteState } from '../../ports/route-port.ts';
 
 export const ROUTE_TROUBLES = ['proxy-unreachable', 'proxy-lagging', 'proxy-edited', 'firewall-not-applied'] as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { alive, evidence, launchOf, OLD } from '../../testing/samples.ts';
 import { interpreterChanged, otherBinary, otherThanLaunched } from './sealed.ts';
 

@@ -1,6 +1,6 @@
+import type { HostInterpreter, Plan, SealedRelease } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { HostInterpreter, Plan, SealedRelease } from '@idunn/release';
 import { identityMismatch, type WorkloadHandle } from '../../ports/handle.ts';
 import type { Deployable, ObservedLaunch } from '../../records/replica.ts';
 import { type DeployEvidence, incarnationOf, planOf } from '../steps/evidence.ts';

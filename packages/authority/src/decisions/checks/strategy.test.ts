@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { evidence, INCUMBENT, NEW, OLD } from '../../testing/samples.ts';
 import { endsFirst } from './strategy.ts';
 

@@ -1,4 +1,4 @@
-import { type Plan, startKindOf, traitsOf } from '@idunn/release';
+import { type Plan, startKindOf, traitsOf } from '@idunn/config';
 import { loginState, usedState } from '../../model/replica-plan.ts';
 import { sharingOf } from '../../model/sharing.ts';
 import { provesAllProcessesGone } from '../../ports/handle.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { NamedPolicy } from '@idunn/config';
 import { ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { NamedPolicy } from '@idunn/release';
 import { decideBy } from '../steps/steps.ts';
 import { type PermitContext, passPermit } from './permit.ts';
 import { policyUnreadable, type TrustVerdict, verdictOf } from './trust.ts';

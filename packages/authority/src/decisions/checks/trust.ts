@@ -1,5 +1,6 @@
+import type { NamedPolicy } from '@idunn/config';
 import { type Digest, type Outcome, type Refusal, refusal } from '@idunn/kernel';
-import type { NamedPolicy, TrustFacts } from '@idunn/release';
+import type { TrustFacts } from '@idunn/release';
 
 /** The current policy's verdict on a build. `stops` is true if the policy sets `lapsed = "stop"`. */
 export type TrustVerdict =

@@ -1,4 +1,3 @@
-import type { Refusal } from '@idunn/kernel';
 import {
   codeVersionOf,
   codeVersionOfPlan,
@@ -7,7 +6,8 @@ import {
   type Plan,
   pinnedRef,
   versionBeside,
-} from '@idunn/release';
+} from '@idunn/config';
+import type { Refusal } from '@idunn/kernel';
 import type { DataVersion } from '../../records/data-version.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Decision } from '../steps/decision.ts';

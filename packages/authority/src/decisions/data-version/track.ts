@@ -1,6 +1,7 @@
 // Follows the version of a target's data through the decisions that change it.
+
+import { codeVersionOf, codeVersionOfPlan, type Plan, projectOf } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
-import { codeVersionOf, codeVersionOfPlan, type Plan, projectOf } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
 import { breaksIncumbent } from '../../records/migration.ts';

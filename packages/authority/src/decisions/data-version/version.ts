@@ -1,6 +1,7 @@
 // Reads the version of a target's data.
+
+import { codeVersionOf, codeVersionOfPlan, type Plan, traitsOf } from '@idunn/config';
 import { canonicalJson } from '@idunn/kernel';
-import { codeVersionOf, codeVersionOfPlan, type Plan, traitsOf } from '@idunn/release';
 import type { BackupVersion } from '../../ports/restore-port.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
 import { lastServed, type TargetRecord } from '../../records/target.ts';

@@ -1,5 +1,5 @@
+import { type Plan, traitsOf } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import { type Plan, traitsOf } from '@idunn/release';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';

@@ -1,4 +1,4 @@
-import { traitsOf } from '@idunn/release';
+import { traitsOf } from '@idunn/config';
 import { fencedMigration } from '../../records/migration.ts';
 import { type Deployable, launchOf } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';

@@ -1,4 +1,4 @@
-import { type Plan, traitsOf } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/config';
 import { loginState } from '../../model/replica-plan.ts';
 import { type Deployable } from '../../records/replica.ts';
 import { type EffectOf } from '../steps/effects.ts';

@@ -1,5 +1,5 @@
+import { longestSettleMs, startKindOf } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import { longestSettleMs, startKindOf } from '@idunn/release';
 import type { Phase } from '../../model/phase.ts';
 import { usedState } from '../../model/replica-plan.ts';
 import type { Handover } from '../../records/handover.ts';

@@ -1,5 +1,5 @@
+import { type Companion, joinedNames } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import { type Companion, joinedNames } from '@idunn/release';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { wait } from '../steps/decision.ts';

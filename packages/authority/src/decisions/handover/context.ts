@@ -1,5 +1,5 @@
 // Builds the context of a handover, with its deadline.
-import { joinedNames, longestSettleMs } from '@idunn/release';
+import { joinedNames, longestSettleMs } from '@idunn/config';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';

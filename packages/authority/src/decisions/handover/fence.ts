@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { LeaseMove } from '../../records/handover.ts';
 import type { Deployable, Replica } from '../../records/replica.ts';
 import { exited } from '../candidate/launch.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { exited } from '../candidate/launch.ts';
 import { judgePresence } from '../checks/judge-presence.ts';
 import { memberOf, routeNames } from '../checks/member.ts';

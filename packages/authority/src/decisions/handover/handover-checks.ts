@@ -1,5 +1,5 @@
+import { type PhaseDeadlines, SERVER_NAMES, serverStoreOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type PhaseDeadlines, SERVER_NAMES, serverStoreOf } from '@idunn/release';
 import { phaseRow } from '../../model/phase-table.ts';
 import { loginState } from '../../model/replica-plan.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';

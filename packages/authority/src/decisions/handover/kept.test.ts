@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import type { Migration } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { evidence, HANDOVER, NEW, OLD, transaction } from '../../testing/samples.ts';

@@ -1,6 +1,6 @@
 // With the trait `keepsUnchanged`, processes belong to the target, and may outlast the activation that started them.
 
-import { codeVersionOfPlan, type Plan, traitsOf } from '@idunn/release';
+import { codeVersionOfPlan, type Plan, traitsOf } from '@idunn/config';
 import { fencedMigration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

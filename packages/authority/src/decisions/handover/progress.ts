@@ -1,4 +1,4 @@
-import { type Plan, traitsOf } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/config';
 import type { Handover, LeaseMove, LeasePosition } from '../../records/handover.ts';
 import { type ObservedLaunch, type Replica, replicaOf } from '../../records/replica.ts';
 import type { HANDOVER_PHASES, StateOf, TransactionRecord } from '../../records/transaction.ts';

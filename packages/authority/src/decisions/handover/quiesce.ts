@@ -1,4 +1,4 @@
-import { holdRequestsFor } from '@idunn/release';
+import { holdRequestsFor } from '@idunn/config';
 import { SLOW_REQUESTS, slowRequestsRemedy } from '../candidate/pause.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
 import { act, persist, wait } from '../steps/decision.ts';

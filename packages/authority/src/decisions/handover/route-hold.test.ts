@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LONG_HOLD_MS } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import { LONG_HOLD_MS } from '@idunn/release';
 import type { DeployState } from '../../records/transaction.ts';
 import { answered, laterBy, NEW, OLD, TARGET } from '../../testing/samples.ts';
 import { effectKey } from '../steps/effect-keys.ts';

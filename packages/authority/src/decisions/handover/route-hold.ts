@@ -1,4 +1,4 @@
-import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/release';
+import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/config';
 import { movesFrom } from '../../records/migration.ts';
 import { handoverEndsFirst, handoverOverlaps } from '../checks/strategy.ts';
 import { isPast, sinceMs } from '../steps/deadline.ts';

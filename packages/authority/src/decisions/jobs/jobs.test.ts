@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PlannedJob } from '@idunn/release';
+import type { PlannedJob } from '@idunn/config';
 import type { JobState } from '../../records/jobs.ts';
 import { at, IDLE, MINUTE_MS, RUNNING, SWEEP } from '../testing/jobs.ts';
 import { decideJobs, type JobsEvidence, progressOf } from './jobs.ts';

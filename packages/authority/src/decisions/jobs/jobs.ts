@@ -1,5 +1,5 @@
+import { dueTime, nextTime, type PlannedJob } from '@idunn/config';
 import type { HistoryDraft, Moment } from '@idunn/kernel';
-import { dueTime, nextTime, type PlannedJob } from '@idunn/release';
 import type { JobProgress, JobState, RunningRun, WaitingRun } from '../../records/jobs.ts';
 import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { sinceMs } from '../steps/deadline.ts';

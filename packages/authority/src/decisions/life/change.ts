@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import { type Digest, type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { ReleaseCommand, ReleaseUse } from '../../engine/life/releases-api.ts';
 import type { ReleaseRecord } from '../../records/release.ts';
 import { type Requester, requesterIn } from '../../records/requester.ts';

@@ -1,5 +1,5 @@
+import { type AnyPlan, isStaticPlan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { type AnyPlan, isStaticPlan } from '@idunn/release';
 import { SINGLE, scaleOf } from '../../records/scale.ts';
 import { onDuty, servedSite, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { planOf } from '../../testing/samples.ts';
 import { accepting, MIGRATION, planWith, stepOf } from '../testing/migration.ts';
 import { chooseMigration, keepsSchema, limitMs, schemaAfterRun } from './choose.ts';

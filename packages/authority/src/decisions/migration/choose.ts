@@ -1,5 +1,5 @@
+import { type Plan, type PlannedMigration, type TransitionContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type Plan, type PlannedMigration, type TransitionContract, traitsOf } from '@idunn/release';
 import type { Migration } from '../../records/migration.ts';
 
 const PARTIAL = '-half-migrated';

@@ -1,5 +1,5 @@
+import type { Plan, StateContract } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan, StateContract } from '@idunn/release';
 import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { Migration, OpenCut } from '../../records/migration.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';

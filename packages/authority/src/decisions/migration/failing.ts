@@ -1,5 +1,5 @@
+import { traitsOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
 import { breaksIncumbent, type Migration, movesFrom } from '../../records/migration.ts';
 import { runsBeforeGrant } from '../checks/strategy.ts';
 import { type HandoverContext, mayBeGranted } from '../handover/progress.ts';

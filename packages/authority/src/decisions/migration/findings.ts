@@ -1,4 +1,4 @@
-import { type Plan, startKindOf, traitsOf } from '@idunn/release';
+import { type Plan, startKindOf, traitsOf } from '@idunn/config';
 import { type DatabaseFindings, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';

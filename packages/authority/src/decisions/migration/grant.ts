@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { grantIdOf, type MigrationEnd } from '../../ports/migration-port.ts';
 import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';

@@ -1,5 +1,5 @@
+import { codeVersionOf } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import { codeVersionOf } from '@idunn/release';
 import { breaksIncumbent, fencedMigration, type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { lastServed } from '../../records/target.ts';
 import { passPermit } from '../checks/permit.ts';

@@ -1,4 +1,3 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   codeVersionOf,
   codeVersionOfPlan,
@@ -6,7 +5,8 @@ import {
   type StateContract,
   serverStoreOf,
   traitsOf,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { StateChange } from '../../ports/migration-port.ts';
 import type { DataVersion } from '../../records/data-version.ts';

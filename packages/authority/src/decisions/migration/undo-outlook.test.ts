@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { Migration } from '../../records/migration.ts';
 import { NEW, transaction } from '../../testing/samples.ts';
 import { decideBy } from '../steps/steps.ts';

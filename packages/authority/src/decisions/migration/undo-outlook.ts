@@ -1,4 +1,4 @@
-import { type Plan, traitsOf } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/config';
 import type { UndoOutlook } from '../../ports/migration-port.ts';
 import { fencedMigration, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';

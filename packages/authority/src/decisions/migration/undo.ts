@@ -1,5 +1,5 @@
+import { codeVersionOf, traitsOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
-import { codeVersionOf, traitsOf } from '@idunn/release';
 import { type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { backupVersionOf } from '../data-version/version.ts';

@@ -1,5 +1,5 @@
+import { codeVersionOf, versionBeside } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import { codeVersionOf, versionBeside } from '@idunn/release';
 import { type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';

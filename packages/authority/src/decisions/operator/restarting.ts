@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { deployableOf, type Replica } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

@@ -1,6 +1,7 @@
 // `idunn restore --with-code`: the restore ends with the target down, and with a deployment at the head of its queue.
+
+import { type BuildChoices, codeVersionOf, codeVersionOfPlan, commitOfVersion } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import { type BuildChoices, codeVersionOf, codeVersionOfPlan, commitOfVersion } from '@idunn/release';
 import type { VerifiedBackup } from '../../ports/restore-port.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

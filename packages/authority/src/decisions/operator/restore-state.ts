@@ -1,5 +1,5 @@
+import { type Plan, traitsOf } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import { type Plan, traitsOf } from '@idunn/release';
 import { COMMITS_LIMIT } from '../../records/data-version.ts';
 import { launchOf } from '../../records/replica.ts';
 import type { RestoreIntent } from '../../records/restore.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import type { LeasePosition } from '../../records/handover.ts';
 import { requesterIn } from '../../records/requester.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

@@ -1,4 +1,4 @@
-import { type Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { describeLaunch } from '../../ports/handle.ts';
 import { launchOf } from '../../records/replica.ts';
 import { lastServed } from '../../records/target.ts';

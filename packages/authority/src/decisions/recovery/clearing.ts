@@ -1,4 +1,4 @@
-import { type Plan, traitsOf } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/config';
 import { isFurther } from '../../model/replica-name.ts';
 import { usedState } from '../../model/replica-plan.ts';
 import type { WorkloadHandle } from '../../ports/handle.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { movesFrom } from '../../records/migration.ts';
 import { onDuty } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';

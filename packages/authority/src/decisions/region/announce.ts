@@ -1,4 +1,4 @@
-import { traitsOf } from '@idunn/release';
+import { traitsOf } from '@idunn/config';
 import { blockedBy, type CandidateContext } from '../candidate/intent.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import type { HandoverContext } from '../handover/progress.ts';

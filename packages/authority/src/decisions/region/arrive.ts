@@ -1,5 +1,5 @@
+import { traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';

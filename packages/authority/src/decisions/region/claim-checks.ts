@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { catalogue, type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isMove } from '../../records/move.ts';
 import { onDuty } from '../../records/target.ts';

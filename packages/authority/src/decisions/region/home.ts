@@ -1,5 +1,5 @@
+import type { AnyPlan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { AnyPlan } from '@idunn/release';
 import type { HomeStanding, StateSchemas } from '../../ports/home-port.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 

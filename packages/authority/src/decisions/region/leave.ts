@@ -1,4 +1,4 @@
-import { joinedNames } from '@idunn/release';
+import { joinedNames } from '@idunn/config';
 import type { Replica } from '../../records/replica.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';

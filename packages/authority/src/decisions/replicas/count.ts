@@ -1,4 +1,4 @@
-import { type Plan, whyNotReplicated } from '@idunn/release';
+import { type Plan, whyNotReplicated } from '@idunn/config';
 import type { LaunchRequest } from '../../ports/workload-port.ts';
 import { type ReplicaCount, scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

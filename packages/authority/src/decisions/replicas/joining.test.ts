@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { evidence, OLD, TARGET, transaction } from '../../testing/samples.ts';
 import { whyNotBesideReplicas } from './joining.ts';
 

@@ -1,5 +1,5 @@
+import { lacksSharedWriters, type Plan, whyNotReplicated } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { lacksSharedWriters, type Plan, whyNotReplicated } from '@idunn/release';
 import { isFurther } from '../../model/replica-name.ts';
 import type { Deployable } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';

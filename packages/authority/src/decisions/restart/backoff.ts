@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 
 /** The defaults stay out of the plan, so that a binding without these settings keeps its plan's digest. */
 const IMMEDIATE_RESTARTS = 2;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Companion } from '@idunn/config';
 import { seen, unknown } from '@idunn/kernel';
-import type { Companion } from '@idunn/release';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { noContinuity } from '../../records/continuity.ts';
 import { laterBy, NOW, OLD } from '../../testing/samples.ts';

@@ -1,4 +1,4 @@
-import type { Companion } from '@idunn/release';
+import type { Companion } from '@idunn/config';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { CompanionEnd } from '../../records/continuity.ts';
 import { deployableOf, type Replica } from '../../records/replica.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { isPhase } from '../../model/phase-table.ts';
 import type { Handover } from '../../records/handover.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

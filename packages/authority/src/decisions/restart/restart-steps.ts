@@ -1,6 +1,6 @@
+import type { Plan } from '@idunn/config';
 import type { Evidence, Moment } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import type { SleepOrder } from '../../ports/sleep-port.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Plan } from '@idunn/config';
 import { absent } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { alive, evidence, NEW, OLD, TARGET } from '../../testing/samples.ts';
 import { old, step, warming } from '../testing/before-fence.ts';
 import { RECORD, recordIn, rolling } from '../testing/rollout.ts';

@@ -1,4 +1,3 @@
-import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import {
   differsOnlyInOverlap,
   type NamedPolicy,
@@ -6,7 +5,8 @@ import {
   type RolloutPolicy,
   shareOf,
   traitsOf,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { Deployable } from '../../records/replica.ts';
 import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutPolicy } from '@idunn/config';
 import * as fc from 'fast-check';
 import type { SideTally, Tally } from '../../ports/share-port.ts';
 import { judge, summaryOf } from './judge.ts';

@@ -1,4 +1,4 @@
-import type { RolloutPolicy } from '@idunn/release';
+import type { RolloutPolicy } from '@idunn/config';
 import type { SideTally, Tally } from '../../ports/share-port.ts';
 
 export interface WindowVerdict {

@@ -1,4 +1,5 @@
-import { awaitsCarriedBuild, type Planned, type StaticPlan, whyIncomplete } from '@idunn/release';
+import { awaitsCarriedBuild, type StaticPlan, whyIncomplete } from '@idunn/config';
+import type { Planned } from '@idunn/release';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { SiteFlip } from '../../records/site.ts';
 import { flipsOf, onDuty, servedSite } from '../../records/target.ts';

@@ -1,5 +1,5 @@
+import { type AnyPlan, differsOnlyInDomains, routeDriverOf, type StaticPlan } from '@idunn/config';
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type AnyPlan, differsOnlyInDomains, routeDriverOf, type StaticPlan } from '@idunn/release';
 import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteDirectory, SiteFlip } from '../../records/site.ts';
 import { flipsOf, RETAINED_LIMIT, servedSite, type TargetRecord } from '../../records/target.ts';

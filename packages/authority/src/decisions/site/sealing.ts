@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';

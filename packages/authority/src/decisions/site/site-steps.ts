@@ -1,5 +1,6 @@
+import { type AnyPlan, isStaticPlan, type SealedRelease, type StaticPlan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { type AnyPlan, isStaticPlan, type Planned, type SealedRelease, type StaticPlan } from '@idunn/release';
+import type { Planned } from '@idunn/release';
 import type { SiteDirectory } from '../../records/site.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import type { EffectAnswer, EffectOf } from '../steps/effects.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { requesterIn } from '../../records/requester.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

@@ -1,5 +1,5 @@
+import type { PhaseDeadlines, Plan } from '@idunn/config';
 import { type Moment, type Refusal, refusal } from '@idunn/kernel';
-import type { PhaseDeadlines, Plan } from '@idunn/release';
 import { countedFromMs, UNNOTICED_MS } from '../../model/machine-evidence.ts';
 import type { Phase } from '../../model/phase.ts';
 import { phaseRow } from '../../model/phase-table.ts';

@@ -1,15 +1,7 @@
+import type { BuildChoices, Plan, SealedRelease, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Json, Outcome } from '@idunn/kernel';
 import type { Activation, IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import type {
-  AddedFiles,
-  BuildChoices,
-  ContractComparison,
-  Plan,
-  Planned,
-  ReleaseCheck,
-  SealedRelease,
-  StateContract,
-} from '@idunn/release';
+import type { AddedFiles, ContractComparison, Planned, ReleaseCheck } from '@idunn/release';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Grant, RelinquishAnswer } from '../../ports/channel-port.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';

@@ -1,6 +1,6 @@
+import type { NamedPolicy, Plan, SealedRelease } from '@idunn/config';
 import { type Digest, type Evidence, type Moment, type Outcome, type Refusal, unknown } from '@idunn/kernel';
 import type { Expected, IncarnationKey, ObservedRuntime, Presence } from '@idunn/readiness';
-import type { NamedPolicy, Plan, SealedRelease } from '@idunn/release';
 import type { GraphEvidence } from '../../model/graph-evidence.ts';
 import type { MachineEvidence } from '../../model/machine-evidence.ts';
 import type { RestoreGroupEvidence } from '../../model/restore-group-evidence.ts';

@@ -1,5 +1,5 @@
+import type { PlannedJob } from '@idunn/config';
 import type { Moment } from '@idunn/kernel';
-import type { PlannedJob } from '@idunn/release';
 import type { JobState, RunningRun } from '../../records/jobs.ts';
 
 export const MINUTE_MS = 60_000;

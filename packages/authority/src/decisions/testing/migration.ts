@@ -1,5 +1,5 @@
+import type { Plan, PlannedMigration, TransitionContract } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import type { Plan, PlannedMigration, TransitionContract } from '@idunn/release';
 import type { Handover } from '../../records/handover.ts';
 import type { DatabaseFindings, Migration, OpenCut } from '../../records/migration.ts';
 import { buildOf, HANDOVER, OLD, rows, TARGET, transaction } from '../../testing/samples.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { RolloutPolicy } from '@idunn/config';
 import { seen } from '@idunn/kernel';
-import type { RolloutPolicy } from '@idunn/release';
 import type { SideTally, Tally } from '../../ports/share-port.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

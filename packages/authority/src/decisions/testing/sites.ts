@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import { absent, digestJson, type Evidence, seen } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 import type { SiteLink } from '../../ports/site-port.ts';
 import type { SiteDirectory, SiteFlip } from '../../records/site.ts';
 import type { TargetRecord } from '../../records/target.ts';

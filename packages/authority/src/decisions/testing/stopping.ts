@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { answered, CANDIDATE, evidence, HANDOVER, INCUMBENT, NEW, OLD, transaction } from '../../testing/samples.ts';
 import { decide } from '../decide.ts';
 import type { Effect } from '../steps/effects.ts';

@@ -1,6 +1,6 @@
+import type { Plan } from '@idunn/config';
 import { absent, type Evidence, type Moment, type Mutation, moment, StoreFault } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { Plan } from '@idunn/release';
 import { recordOfAdmission } from '../../decisions/restart/continuity.ts';
 import type { Concern, ContinuityDecision, ContinuityEvidence, Rest } from '../../decisions/restart/restart-steps.ts';
 import type { Effect } from '../../decisions/steps/effects.ts';

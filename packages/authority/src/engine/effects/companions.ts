@@ -1,5 +1,6 @@
+import { companionLaunch, type Plan } from '@idunn/config';
 import { type Evidence, type Outcome, seen, unknown } from '@idunn/kernel';
-import { companionLaunch, type Plan, sealedProgram } from '@idunn/release';
+import { sealedProgram } from '@idunn/release';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
 import { type FleetPorts, type MachinePorts, machineFor } from '../../ports/engine-ports.ts';

@@ -1,5 +1,5 @@
+import type { RouteContract } from '@idunn/config';
 import { catalogue, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { targetOf } from '../../model/replica-name.ts';
 import type { RoutePort } from '../../ports/route-port.ts';
 

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { isOwnClaim } from '../../decisions/checks/claim.ts';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';

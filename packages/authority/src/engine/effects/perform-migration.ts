@@ -1,5 +1,5 @@
+import { type Plan, withRehearsalTime } from '@idunn/config';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, withRehearsalTime } from '@idunn/release';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import { withReplay } from './perform-replay.ts';
 import { type Performing, planOf } from './performing.ts';

@@ -1,5 +1,5 @@
+import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime } from '@idunn/config';
 import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime } from '@idunn/release';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { usedState } from '../../model/replica-plan.ts';

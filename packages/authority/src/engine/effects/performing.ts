@@ -1,4 +1,5 @@
-import type { AnyPlan, Plan, ReleaseProgress } from '@idunn/release';
+import type { AnyPlan, Plan } from '@idunn/config';
+import type { ReleaseProgress } from '@idunn/release';
 import type { EffectKind } from '../../decisions/steps/effects.ts';
 import { type FleetPorts, type MachinePorts } from '../../ports/engine-ports.ts';
 import type { Library } from '../library.ts';

@@ -1,5 +1,5 @@
+import { type Plan, traitsOf } from '@idunn/config';
 import { moment } from '@idunn/kernel';
-import { type Plan, traitsOf } from '@idunn/release';
 import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { followsBinding } from '../../decisions/machine/moving.ts';
 import { mayPauseReplicas } from '../../decisions/replicas/pausing.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { absent, seen } from '@idunn/kernel';
-import { type Plan } from '@idunn/release';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import { NOT_READ } from '../../decisions/steps/evidence.ts';
 import { loginState } from '../../model/replica-plan.ts';

@@ -1,6 +1,6 @@
+import { type Plan, traitsOf } from '@idunn/config';
 import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
-import { type Plan, traitsOf } from '@idunn/release';
 import { isOlderThanClaim } from '../../decisions/checks/claim.ts';
 import { incumbentsOf } from '../../decisions/checks/lease-check.ts';
 import { isFencedByServer, runsBeforeGrant, standsAlone } from '../../decisions/checks/strategy.ts';

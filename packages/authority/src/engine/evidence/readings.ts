@@ -1,4 +1,4 @@
-import type { Plan } from '@idunn/release';
+import type { Plan } from '@idunn/config';
 import { plannedSite } from '../../decisions/site/site-steps.ts';
 import type { Effect, EffectAnswer, EffectResult } from '../../decisions/steps/effects.ts';
 import type { DeployEvidence } from '../../decisions/steps/evidence.ts';

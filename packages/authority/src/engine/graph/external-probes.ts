@@ -1,4 +1,4 @@
-import type { ExternalProbe } from '@idunn/release';
+import type { ExternalProbe } from '@idunn/config';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
 
 /** How long a healthy probe result stays valid at a gate. */

@@ -1,6 +1,6 @@
+import { nodeOf, type Plan, type PlannedDependency } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import { Neighbours, needText, shortfall } from '@idunn/readiness';
-import { nodeOf, type Plan, type PlannedDependency } from '@idunn/release';
 import { bringsRelease, comesBack } from '../../decisions/checks/graph.ts';
 import { awaitMachine, unheard } from '../../decisions/machine/silence.ts';
 import { isRegional } from '../../decisions/region/home.ts';

@@ -1,3 +1,4 @@
+import { refusedCell } from '@idunn/config';
 import {
   canonicalJson,
   type HistoryDraft,
@@ -10,7 +11,6 @@ import {
   refusal,
   refused,
 } from '@idunn/kernel';
-import { refusedCell } from '@idunn/release';
 import { chooseRelease } from '../../decisions/checks/rollback-choice.ts';
 import { whyNotHome, whyRestoredElsewhere } from '../../decisions/region/home.ts';
 import { chooseFlip, hasNoProcess, OF_PROCESS } from '../../decisions/site/flips.ts';

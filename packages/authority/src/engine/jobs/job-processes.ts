@@ -1,5 +1,5 @@
+import { companionLaunch, type Plan, type PlannedJob } from '@idunn/config';
 import { moment, type Refusal } from '@idunn/kernel';
-import { companionLaunch, type Plan, type PlannedJob } from '@idunn/release';
 import type { RunEnd } from '../../decisions/jobs/run-end.ts';
 import type { MachineEvidence } from '../../model/machine-evidence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { type HistoryDraft, moment, type Outcome, ok, type RequiredRecord, StoreFault } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { type AskedRun, askRun } from '../../decisions/jobs/ask-run.ts';
 import { decideJobs, type JobHost } from '../../decisions/jobs/jobs.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';

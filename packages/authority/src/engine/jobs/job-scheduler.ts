@@ -1,5 +1,5 @@
+import { nextTime } from '@idunn/config';
 import { moment, type Outcome } from '@idunn/kernel';
-import { nextTime } from '@idunn/release';
 import { askRun } from '../../decisions/jobs/ask-run.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import type { JobState } from '../../records/jobs.ts';

@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { unknown } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { silenceOf } from '../../decisions/machine/silence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
 import { MachineSilent } from '../../ports/machine-link.ts';

@@ -1,5 +1,5 @@
+import { type StateContract, traitsOf } from '@idunn/config';
 import { absent, type Digest, type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { type StateContract, traitsOf } from '@idunn/release';
 import { whyNotPermitted } from '../../decisions/checks/permit.ts';
 import { progressOf } from '../../decisions/jobs/jobs.ts';
 import { withReleaseBeforeMove } from '../../decisions/region/previous.ts';

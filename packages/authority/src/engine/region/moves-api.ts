@@ -1,5 +1,5 @@
+import type { AnyPlan, SealedRelease, StateContract } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { AnyPlan, SealedRelease, StateContract } from '@idunn/release';
 import type { LocalData } from '../../ports/home-port.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';

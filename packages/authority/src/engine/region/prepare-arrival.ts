@@ -1,6 +1,6 @@
+import { isStaticPlan } from '@idunn/config';
 import { digestJson, type Mutation, moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
-import { isStaticPlan } from '@idunn/release';
 import { admissionsOf, withCandidate } from '../../decisions/checks/retention.ts';
 import { type Deployable, deployableOf } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';

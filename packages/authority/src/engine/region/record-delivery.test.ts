@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { StateContract } from '@idunn/config';
 import { type Code, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { blankTarget, type IntakeContext } from '../intake/intake.ts';
 import { recordDelivery } from './record-delivery.ts';
 

@@ -1,5 +1,5 @@
+import { type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type StateContract, traitsOf } from '@idunn/release';
 import { firstEpochOf } from '../../decisions/region/home.ts';
 import { awaitsDelivery } from '../../decisions/state/judge.ts';
 import { machineFor } from '../../ports/engine-ports.ts';

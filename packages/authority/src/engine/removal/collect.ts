@@ -1,5 +1,5 @@
+import type { SealedRelease } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { SealedRelease } from '@idunn/release';
 import { isRevoked } from '../../decisions/checks/permit.ts';
 import { isCluster } from '../../ports/capabilities.ts';
 import { type MachinePorts, machineFor } from '../../ports/engine-ports.ts';

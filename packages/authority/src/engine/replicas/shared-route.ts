@@ -1,5 +1,5 @@
+import type { RouteContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { isFurther, targetOf } from '../../model/replica-name.ts';
 import type { RouteMember, RouteObservation, RoutePort, Staged } from '../../ports/route-port.ts';
 

@@ -1,5 +1,5 @@
+import { isStaticPlan, type StaticPlan } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isStaticPlan, type StaticPlan } from '@idunn/release';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import type { SiteEffectShapes } from '../../model/site-effects.ts';
 import type { Performing } from '../effects/performing.ts';

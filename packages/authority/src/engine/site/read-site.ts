@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 import { plannedSite } from '../../decisions/site/site-steps.ts';
 import { type DeployEvidence, NOT_READ } from '../../decisions/steps/evidence.ts';
 import { machineFor } from '../../ports/engine-ports.ts';

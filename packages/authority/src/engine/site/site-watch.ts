@@ -1,5 +1,5 @@
+import type { StaticPlan } from '@idunn/config';
 import { type Evidence, unknown } from '@idunn/kernel';
-import type { StaticPlan } from '@idunn/release';
 import { whyLinkDiffers } from '../../decisions/site/flips.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { machineFor } from '../../ports/engine-ports.ts';

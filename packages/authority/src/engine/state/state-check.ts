@@ -1,5 +1,5 @@
+import { type StateContract, traitsOf } from '@idunn/config';
 import { type Digest, type Evidence, type Refusal, refusal, seen } from '@idunn/kernel';
-import { type StateContract, traitsOf } from '@idunn/release';
 import { hadState, isDelivered, markingOf, whyOtherState, whyStateGone } from '../../decisions/state/judge.ts';
 import { asksForNewState, isAboutToStart } from '../../decisions/state/steps.ts';
 import type { Effect } from '../../decisions/steps/effects.ts';

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Effect } from '../../decisions/steps/effects.ts';
 import type { CommonEvidence, StateEvidence } from '../../decisions/steps/evidence.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

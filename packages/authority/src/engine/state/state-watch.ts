@@ -1,4 +1,4 @@
-import { type Plan, traitsOf } from '@idunn/release';
+import { type Plan, traitsOf } from '@idunn/config';
 import { whyNotClaimed } from '../../decisions/region/home.ts';
 import { isFurther } from '../../model/replica-name.ts';
 import { sleepOf } from '../../ports/sleep-port.ts';

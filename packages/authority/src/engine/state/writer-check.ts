@@ -1,5 +1,5 @@
+import type { Plan } from '@idunn/config';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
-import { type Plan } from '@idunn/release';
 import { agreedPosition } from '../../decisions/checks/rows.ts';
 import { furtherUpTo, replicaName } from '../../model/replica-name.ts';
 import { loginState } from '../../model/replica-plan.ts';

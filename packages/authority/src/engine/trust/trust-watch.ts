@@ -1,5 +1,5 @@
+import type { NamedPolicy } from '@idunn/config';
 import { absent, type Digest, type Evidence, type Refusal } from '@idunn/kernel';
-import type { NamedPolicy } from '@idunn/release';
 import { shortBuild } from '../../decisions/checks/permit.ts';
 import { policyUnreadable, type TrustEvidence, type TrustVerdict, verdictOf } from '../../decisions/checks/trust.ts';
 import { subjectOf } from '../../decisions/life/gate.ts';

@@ -1,4 +1,4 @@
-import { commitOfVersion, type Plan } from '@idunn/release';
+import { commitOfVersion, type Plan } from '@idunn/config';
 import { adviceOn } from '../../decisions/data-version/advice.ts';
 import { currentVersion, type DataRecords } from '../../decisions/data-version/version.ts';
 import type { TargetView } from '../api.ts';

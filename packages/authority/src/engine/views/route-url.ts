@@ -1,4 +1,4 @@
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 
 type Reached = Pick<RouteContract, 'listen' | 'names' | 'prefixes' | 'protocol' | 'tls'>;
 

@@ -1,4 +1,3 @@
-import { type Code, catalogue, type Evidence, moment } from '@idunn/kernel';
 import {
   type AnyPlan,
   driverNamesOf,
@@ -9,7 +8,8 @@ import {
   serverStoreOf,
   traitsOf,
   writersOfFiles,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Code, catalogue, type Evidence, moment } from '@idunn/kernel';
 import { routeTroubles } from '../../decisions/checks/route-troubles.ts';
 import { whyNotClaimed, whyNotHome, whyRestoredElsewhere } from '../../decisions/region/home.ts';
 import { isAfterOutOfMemory } from '../../decisions/restart/out-of-memory.ts';

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { type BindingDocument, parseBinding, parsePolicy, type TrustPolicy } from '@idunn/config';
 import { absent, type Digest, type Evidence, pause, type Refusal, refusal, seen, unknown } from '@idunn/kernel';
 import type { Claim, OwnEntry, RestrictionState, RestrictionsRead, SharedRestrictions } from '@idunn/region';
-import { type BindingDocument, parseBinding, parsePolicy, readPolicy, type TrustPolicy } from '@idunn/release';
+import { readPolicy } from '@idunn/release';
 import { keptManifest } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../context.ts';
 import { fileEntry } from './file-entry.ts';

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
+import type { BubblewrapGrant, StepLimits } from '@idunn/config';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { BubblewrapGrant, StepLimits } from '@idunn/release';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { installationsOf } from '../../system/sandbox/installations.ts';
 import type { Shown } from '../../system/sandbox/mounts.ts';

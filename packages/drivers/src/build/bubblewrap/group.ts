@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StepLimits } from '@idunn/config';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import type { StageId, StepLimits } from '@idunn/release';
+import type { StageId } from '@idunn/release';
 import {
   bornInside,
   findGroupRoom,

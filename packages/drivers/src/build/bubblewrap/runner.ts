@@ -1,5 +1,6 @@
+import type { BubblewrapGrant } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type BubblewrapGrant, stagePaths } from '@idunn/release';
+import { stagePaths } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { stepMark } from '../runner/environment.ts';
 import { endLeftovers } from '../runner/leftovers.ts';

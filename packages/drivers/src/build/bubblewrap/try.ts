@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
+import type { StepLimits } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import type { StepLimits } from '@idunn/release';
 import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { whyUnable } from '../../system/sandbox/unable.ts';
 import { systemView } from '../../system/sandbox/view.ts';

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { type ContainerGrant, type DockerfileGrant, stagePaths } from '@idunn/release';
+import type { ContainerGrant, DockerfileGrant } from '@idunn/config';
+import { stagePaths } from '@idunn/release';
 import { layerKeys } from '../dockerfile/layers.ts';
 import type { RunnerOf } from '../runner/runner.ts';
 import { runStep } from '../runner/step.ts';

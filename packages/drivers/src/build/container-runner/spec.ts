@@ -1,5 +1,5 @@
 import { join, relative } from 'node:path';
-import type { ContainerGrant } from '@idunn/release';
+import type { ContainerGrant } from '@idunn/config';
 import { type ContainerSpec, confined } from '../../runtime/containers/index.ts';
 import { ownNode } from '../../runtime/containers/own-node.ts';
 import { KILLED_FIRST } from '../../system/background/priority.ts';

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
+import type { ContainerGrant } from '@idunn/config';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import type { ContainerGrant } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/index.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import type { StartedStep } from '../runner/confinement.ts';

@@ -1,5 +1,5 @@
+import type { ContainerGrant, DockerfileGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ContainerGrant, DockerfileGrant } from '@idunn/release';
 import { ContainerEngine, type ContainerSpec } from '../../runtime/containers/index.ts';
 import { STEP_USER } from '../../system/sandbox/places.ts';
 import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';

@@ -1,6 +1,6 @@
+import type { DockerfileGrant } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { MOST_LIMIT_FACTOR } from '@idunn/kernel/helper';
-import type { DockerfileGrant } from '@idunn/release';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
 import { emptyImage, ownNode } from '../../runtime/containers/own-node.ts';
 import { STEP_USER } from '../../system/sandbox/places.ts';

@@ -1,6 +1,7 @@
 // Builds with Podman or with Docker's classic builder. Unlike BuildKit, both enforce limits and a list of hosts.
+
+import type { DockerfileGrant } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { DockerfileGrant } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
 import type { BuildOrder } from './builder.ts';
 import { addContext, addDockerfile, BUILD_FILE, IGNORE_FILES } from './context.ts';

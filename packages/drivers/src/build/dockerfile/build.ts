@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
+import type { DockerfileGrant } from '@idunn/config';
 import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
-import type { DockerfileGrant } from '@idunn/release';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';

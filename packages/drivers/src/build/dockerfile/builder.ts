@@ -1,6 +1,7 @@
 // Decides which builder makes a service's image.
+
+import type { DockerfileGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { DockerfileGrant } from '@idunn/release';
 import type { BuildContext } from './context.ts';
 import type { Built } from './engine-build.ts';
 

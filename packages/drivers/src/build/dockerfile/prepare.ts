@@ -1,8 +1,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { DockerfileGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { DockerfileFault, readDockerfile } from '@idunn/kernel/dockerfile';
-import { type DockerfileGrant, targetOf } from '@idunn/release';
+import { targetOf } from '@idunn/release';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import type { StepContext } from '../runner/confinement.ts';

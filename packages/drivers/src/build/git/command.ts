@@ -1,5 +1,5 @@
+import { parseOrigin } from '@idunn/config';
 import { ON_WINDOWS, windowsDirectory, withWindowsVariables } from '@idunn/kernel';
-import { parseOrigin } from '@idunn/release';
 
 /** A path where nothing is, and where no ordinary user can put anything. On Windows anybody may make `C:\dev`. */
 export const NOWHERE = ON_WINDOWS ? `${windowsDirectory()}\\nonexistent` : '/nonexistent';

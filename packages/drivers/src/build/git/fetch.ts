@@ -1,5 +1,6 @@
+import { parseOrigin, type SecretGrant } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { type OriginAccess, parseOrigin, type SecretGrant } from '@idunn/release';
+import type { OriginAccess } from '@idunn/release';
 import { transportOf } from './command.ts';
 import { overHttps } from './https.ts';
 import { fetchHead, type Origin } from './origin.ts';

@@ -1,5 +1,5 @@
+import { isSameServer } from '@idunn/config';
 import { decodeText, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isSameServer } from '@idunn/release';
 import { NOWHERE } from './command.ts';
 import { withdrawn } from './origin.ts';
 import type { GitConnection } from './process.ts';

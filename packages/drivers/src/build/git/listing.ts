@@ -1,5 +1,6 @@
+import type { ObjectFormat } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ObjectFormat, objectId } from '@idunn/release';
+import { objectId } from '@idunn/release';
 import { BatchReader, parseHeader } from './batch.ts';
 import { Feed } from './feed.ts';
 import type { Contents, Repository } from './objects.ts';

@@ -1,4 +1,5 @@
-import { type ObjectFormat, objectId } from '@idunn/release';
+import type { ObjectFormat } from '@idunn/config';
+import { objectId } from '@idunn/release';
 import { type BatchHeader, BatchReader, parseHeader } from './batch.ts';
 import { Feed } from './feed.ts';
 import type { Git } from './process.ts';

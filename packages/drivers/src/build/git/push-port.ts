@@ -1,7 +1,8 @@
 import { dirname, join } from 'node:path';
+import { PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PUSHED_ORIGIN, type SourceRequest } from '@idunn/release';
+import type { SourceRequest } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';

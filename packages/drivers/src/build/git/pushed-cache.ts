@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { PUSHED_ORIGIN } from '@idunn/config';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PUSHED_ORIGIN } from '@idunn/release';
 import { namesIn, placePrivate, readIfThere, unlinkIfThere } from '../../system/files.ts';
 import { makeCache } from './cache.ts';
 import { formatOf, type Repository } from './objects.ts';

@@ -4,7 +4,7 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
-import { PUSHED_ORIGIN, PUSHED_REF } from '@idunn/release';
+import { PUSHED_ORIGIN, PUSHED_REF } from '@idunn/config';
 import { PACKS_LIMIT } from './pushes.ts';
 import { bench, codeOf, never, valueOf } from './testing/bench.ts';
 import { temporary } from './testing/repository.ts';

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { PUSHED_ORIGIN } from '@idunn/release';
 import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
 import { unreachable, withdrawn } from './origin.ts';
 import { NOTHING_PUSHED, type PushIndex, type PushStore } from './push-store.ts';

@@ -1,5 +1,6 @@
+import { readersOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { accountOf, readersOf } from '@idunn/release';
+import { accountOf } from '@idunn/release';
 
 export interface ReaderAccount {
   readonly name: string;

@@ -1,5 +1,6 @@
+import { FALLBACK_RECIPE } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { FALLBACK_RECIPE, objectId, type SourceRequest } from '@idunn/release';
+import { objectId, type SourceRequest } from '@idunn/release';
 import type { Listing } from './listing.ts';
 import { type CommitObjects, formatOf, RECIPE_LIMIT_BYTES } from './objects.ts';
 

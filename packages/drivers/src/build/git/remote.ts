@@ -1,5 +1,6 @@
+import type { SecretGrant } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { OriginAccess, SecretGrant } from '@idunn/release';
+import type { OriginAccess } from '@idunn/release';
 import type { Git } from './process.ts';
 
 /** One fetch from a server, with its credentials. */

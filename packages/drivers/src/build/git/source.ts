@@ -1,16 +1,13 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Gitlink, PUSHED_ORIGIN, PUSHED_REF, type SourceFacts } from '@idunn/config';
 import { type Clock, digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import {
-  type Gitlink,
   inRoot,
-  PUSHED_ORIGIN,
-  PUSHED_REF,
   prepareTree,
   type ResolvedSource,
-  type SourceFacts,
   type SourcePort,
   type SourceRequest,
   stagePaths,

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import { chmod, mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hostKeyOf, type SshOrigin } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { hostKeyOf, type SshOrigin } from '@idunn/release';
 import { makeDirectory, placePrivate } from '../../system/files.ts';
 import { unreachable } from './origin.ts';
 import { type PrivateKey, readPrivateKey } from './private-key.ts';

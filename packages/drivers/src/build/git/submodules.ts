@@ -1,5 +1,6 @@
+import type { Gitlink } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Gitlink, SourceRequest } from '@idunn/release';
+import type { SourceRequest } from '@idunn/release';
 import { type Listing, listTree, type RecordedLink } from './listing.ts';
 import { formatOf, inspectCommit, isAncestor, type Repository } from './objects.ts';
 import { HEAD, type Origin } from './origin.ts';

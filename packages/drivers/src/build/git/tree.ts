@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
+import { foldedName, type ObjectFormat, unsafePath } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { foldedName, type ObjectFormat, unsafePath } from '@idunn/release';
 
 const MODES = ['40000', '100644', '100755', '120000', '160000'] as const;
 export type Mode = (typeof MODES)[number];

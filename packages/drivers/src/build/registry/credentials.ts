@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
+import type { SecretGrant } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { bareLine } from '@idunn/kernel/text';
-import { jsonOf, type SecretGrant } from '@idunn/release';
+import { jsonOf } from '@idunn/release';
 import { z } from 'zod';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import { RegistryFault } from './fault.ts';

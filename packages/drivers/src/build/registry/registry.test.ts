@@ -10,8 +10,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import type { RegistrySettings } from '@idunn/config';
 import { digestBytes, type Outcome, type Timers } from '@idunn/kernel';
-import { OCI_MANIFEST, type RegistrySettings } from '@idunn/release';
+import { OCI_MANIFEST } from '@idunn/release';
 import { loginFor } from './credentials.ts';
 import { openRegistry } from './index.ts';
 

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
+import { type BuildChoices, type Plan, planDigest } from '@idunn/config';
 import {
   type Digest,
   type Outcome,
@@ -16,14 +17,7 @@ import {
   systemClock,
   verificationKey,
 } from '@idunn/kernel';
-import {
-  type Authorized,
-  type BuildChoices,
-  keepUpload,
-  type Plan,
-  planDigest,
-  verifyAuthorization,
-} from '@idunn/release';
+import { type Authorized, keepUpload, verifyAuthorization } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, key, never, refusalOf, silent, valueOf } from './testing/fleet.ts';
 

@@ -1,4 +1,5 @@
-import type { BubblewrapGrant, ContainerGrant, DockerfileGrant, HostNativeGrant, RunnerPort } from '@idunn/release';
+import type { BubblewrapGrant, ContainerGrant, DockerfileGrant, HostNativeGrant } from '@idunn/config';
+import type { RunnerPort } from '@idunn/release';
 import type { RunnerOf } from './runner.ts';
 
 /** Combines one runner per kind of grant into the runner port. A setup that binds no container may omit that runner. */

@@ -1,4 +1,4 @@
-import type { ConfinedGrant, StepLimits } from '@idunn/release';
+import type { ConfinedGrant, StepLimits } from '@idunn/config';
 import { PLACES, STEP_USER } from '../../system/sandbox/places.ts';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import { giveHome, giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';

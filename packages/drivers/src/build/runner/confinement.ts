@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
+import type { RunnerGrant } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { RunnerGrant, RunRequest, StagePaths } from '@idunn/release';
+import type { RunRequest, StagePaths } from '@idunn/release';
 import type { Ended } from './judge.ts';
 
 /** A step that was admitted and is about to be started. */

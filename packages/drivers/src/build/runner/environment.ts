@@ -1,4 +1,5 @@
-import type { RunnerGrant, RunRequest, StageId, StagePaths } from '@idunn/release';
+import type { RunnerGrant } from '@idunn/config';
+import type { RunRequest, StageId, StagePaths } from '@idunn/release';
 
 /**
  * The environment entry that identifies a step's processes, even after they leave the process group. Without

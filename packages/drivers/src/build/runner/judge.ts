@@ -1,5 +1,6 @@
+import type { PlannedStep } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { PlannedStep, RunReport } from '@idunn/release';
+import type { RunReport } from '@idunn/release';
 
 export type KillReason = 'timed-out' | 'too-much-output' | 'withdrawn';
 

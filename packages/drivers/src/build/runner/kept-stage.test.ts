@@ -4,8 +4,9 @@ import { chmod, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { BuildChoices } from '@idunn/config';
 import { systemClock } from '@idunn/kernel';
-import { type BuildChoices, releaseDirectory, removeBuilds } from '@idunn/release';
+import { releaseDirectory, removeBuilds } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, key, never, refusalOf, silent, text, valueOf } from './testing/fleet.ts';
 

@@ -4,8 +4,9 @@ import { mkdir, readdir, rm, symlink, utimes, writeFile } from 'node:fs/promises
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
+import { type PrebuiltArtifact, planDigest, whyIncomplete } from '@idunn/config';
 import { digestBytes, randomIds, systemClock } from '@idunn/kernel';
-import { keepUpload, type PrebuiltArtifact, planDigest, stageId, whyIncomplete } from '@idunn/release';
+import { keepUpload, stageId } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, never, refusalOf, silent, valueOf } from './testing/fleet.ts';
 

@@ -5,8 +5,9 @@ import { chmod, copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/pr
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
+import type { PlannedStep } from '@idunn/config';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type PlannedStep, type RunReport, stagePaths } from '@idunn/release';
+import { type RunReport, stagePaths } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { LAST_LINES } from './output.ts';
 import { createHostRunner } from './runner.ts';

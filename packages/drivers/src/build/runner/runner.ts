@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
+import type { HostNativeGrant } from '@idunn/config';
 import { killGroup, ok } from '@idunn/kernel';
 import { backgroundWork, onlyThese, withNothing } from '@idunn/kernel/helper';
-import type { HostNativeGrant, RunnerPort } from '@idunn/release';
+import type { RunnerPort } from '@idunn/release';
 import { readStat } from '../../system/linux/proc.ts';
 import { type Bubblewrap, findBubblewrap, pathOf } from '../../system/sandbox/find.ts';
 import { type Aftermath, type Confinement, exitOf } from './confinement.ts';

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { chmod, cp, mkdir, readdir, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { planDigest } from '@idunn/config';
 import { type Digest, digestBytes, digestJson, isDigest } from '@idunn/kernel';
-import { planDigest, releaseDirectory, stageId, stagePaths, stagesDirectory } from '@idunn/release';
+import { releaseDirectory, stageId, stagePaths, stagesDirectory } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import {
   appRepository,

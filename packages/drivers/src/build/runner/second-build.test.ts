@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { type BuildChoices, releaseDirectory } from '@idunn/release';
+import type { BuildChoices } from '@idunn/config';
+import { releaseDirectory } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, never, text, valueOf } from './testing/fleet.ts';
 

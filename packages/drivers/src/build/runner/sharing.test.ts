@@ -3,8 +3,9 @@ import { chmod, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'n
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { zstdDecompressSync } from 'node:zlib';
+import type { SealedRelease } from '@idunn/config';
 import { canonicalJson, digestBytes, digestJson } from '@idunn/kernel';
-import { isIntactRecord, releaseDirectory, type SealedRelease, sealedProgram } from '@idunn/release';
+import { isIntactRecord, releaseDirectory, sealedProgram } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, never, refusalOf, silent, text, valueOf } from './testing/fleet.ts';
 

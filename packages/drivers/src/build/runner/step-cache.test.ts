@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { BuildChoices } from '@idunn/config';
 import { systemClock } from '@idunn/kernel';
-import { type BuildChoices, releaseDirectory, removeBuilds } from '@idunn/release';
+import { releaseDirectory, removeBuilds } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
 import { appRepository, bench, bindingText, key, never, refusalOf, text, valueOf } from './testing/fleet.ts';
 

@@ -1,9 +1,10 @@
 import { realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { RunnerGrant } from '@idunn/config';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
-import { type RunnerGrant, type RunReport, type RunRequest, stagePaths } from '@idunn/release';
+import { type RunReport, type RunRequest, stagePaths } from '@idunn/release';
 import { type Redactor, redactorOf, redactText } from '../../runtime/activations/log-file.ts';
 import { gatherSecrets, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { Confinement, StartedStep } from './confinement.ts';

@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
+import type { RunnerGrant } from '@idunn/config';
 import { ok, pause, refusal, refused, type Timers, withWindowsVariables } from '@idunn/kernel';
 import { kernel32, windowsCalls, windowsError } from '@idunn/kernel/ownership';
-import type { RunnerGrant, RunnerPort } from '@idunn/release';
+import type { RunnerPort } from '@idunn/release';
 import { activeProcesses, createJob, endJob } from '../../runtime/windows/job.ts';
 import { windowsCommand } from '../../system/batch-file.ts';
 import { type Confinement, exitOf, type StepContext } from './confinement.ts';

@@ -1,8 +1,8 @@
 // Removes the containers of a target that no activation needs any more.
 import type { NextLaunch, StopAnswer } from '@idunn/authority';
+import { type LaunchContract, projectOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type LaunchContract, projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, livePlacement, privateDirectory, projectName } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';

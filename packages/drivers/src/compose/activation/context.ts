@@ -1,5 +1,5 @@
+import type { HealthContract, PublishedPort } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { HealthContract, PublishedPort } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import type { ActivationNotes, NotedAddress } from './notes.ts';
 

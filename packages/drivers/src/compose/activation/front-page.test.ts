@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HealthContract } from '@idunn/release';
+import type { HealthContract } from '@idunn/config';
 import type { ActivationHost } from './context.ts';
 import { FrontPage, type FrontPageHistory } from './front-page.ts';
 

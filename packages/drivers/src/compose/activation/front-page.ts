@@ -1,7 +1,8 @@
 // Without a declared health path, `/` is only Idunn's guess. Some apps fail there until somebody has set them up, and
 // Compose serves them all the same.
+
+import type { HealthContract } from '@idunn/config';
 import type { Clock } from '@idunn/kernel';
-import type { HealthContract } from '@idunn/release';
 import type { ActivationHost } from './context.ts';
 import type { NotedAddress } from './notes.ts';
 

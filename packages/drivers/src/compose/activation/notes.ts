@@ -1,8 +1,8 @@
 // What Idunn knows about the activations of projects beyond what the engine shows.
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
+import type { HealthContract } from '@idunn/config';
 import { type Digest, parseJsonOrNull, Turns } from '@idunn/kernel';
-import type { HealthContract } from '@idunn/release';
 import { activationFiles, filesNamed, keptNames } from '../../runtime/activations/activation-directory.ts';
 import { placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import type { ServiceOutline } from '../run/outline.ts';

@@ -1,7 +1,7 @@
 // The work of an activation whose gate is open: it starts the project, and then keeps it running.
 import { appendFile } from 'node:fs/promises';
+import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import { z } from 'zod';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { whyOutdated } from '../move/way-back.ts';

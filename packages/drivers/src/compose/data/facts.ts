@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { BackupFacts } from '../../state/backups/manifest.ts';
 import type { ComposeContext } from '../context.ts';
 import { readImageList } from '../images/list.ts';

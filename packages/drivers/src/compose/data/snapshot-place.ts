@@ -1,8 +1,8 @@
 // Each project keeps one plain copy of its data, from which its snapshots and backups are packed. It lies in the state
 // root, where it can share blocks with the data, and it stays, so that the next copy writes only what has changed.
 import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { dataDirectory } from '../names.ts';
 import type { MirrorPaths } from './orders.ts';
 

@@ -1,10 +1,10 @@
 // The backups of a project. All of them are packed from its snapshot, which only work in the state's turn may touch.
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import type { BackupDriver } from '../../state/backups/driver.ts';
 import type { StorePort } from '../../state/store/port.ts';
 import { namesIn } from '../../system/files.ts';

@@ -1,7 +1,8 @@
 import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ProjectStep, projectOf } from '@idunn/release';
+import type { ProjectStep } from '@idunn/release';
 import { asClone, type ContextUse } from '../../build/dockerfile/clone.ts';
 import { placePrivate } from '../../system/files.ts';
 import { escaped, unescaped } from '../model.ts';

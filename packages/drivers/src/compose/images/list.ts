@@ -1,8 +1,8 @@
 // The artifact `images` of a release.
 import { readFile } from 'node:fs/promises';
+import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Digest, isDigest, parseJsonOrNull } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
-import { PROJECT_ARTIFACTS } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import type { EngineImage } from './engine.ts';

@@ -1,7 +1,7 @@
 // What a project's images are called in the engine, and where Idunn keeps what it knows about them.
 import { join } from 'node:path';
+import { projectImagesDirectory } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { projectImagesDirectory } from '@idunn/release';
 import { hexOf } from '../../runtime/containers/store/blobs.ts';
 import type { ComposeContext } from '../context.ts';
 

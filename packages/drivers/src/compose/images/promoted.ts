@@ -1,6 +1,7 @@
 // Checks that the images of a staging service are those that production would have built and pulled.
+
+import { type Plan, PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, digestJson, type Outcome, refusal, refused } from '@idunn/kernel';
-import { type Plan, PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { loadProject } from '../read/load.ts';
 import { type BuildSection, buildsOf, textAt } from './builds.ts';

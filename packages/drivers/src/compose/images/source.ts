@@ -1,4 +1,5 @@
-import { type ProjectStep, projectOf } from '@idunn/release';
+import { projectOf } from '@idunn/config';
+import type { ProjectStep } from '@idunn/release';
 import type { ImageEntry } from './list.ts';
 import type { WantedImage } from './pull.ts';
 

@@ -1,17 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { type ComposeGrant, PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
-import {
-  type ComposeGrant,
-  PROJECT_ARTIFACTS,
-  projectOf,
-  type RunReport,
-  type RunRequest,
-  stagesDirectory,
-  writeDurably,
-} from '@idunn/release';
+import { type RunReport, type RunRequest, stagesDirectory, writeDurably } from '@idunn/release';
 import type { StartedStep, StepContext } from '../../build/runner/confinement.ts';
 import { runStep } from '../../build/runner/step.ts';
 import { makeDirectory, readIfThere } from '../../system/files.ts';

@@ -1,6 +1,7 @@
 // Compares the old project with the one that is to take its place.
+
+import { projectOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { inspectImage } from '../images/engine.ts';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';

@@ -1,5 +1,5 @@
 // A lone Dockerfile and its servers of `idunn add`, as the services of a compose file that holds no secret. Pure.
-import { type ProjectContract, type ProjectServer, passwordVariableOf, serverContainer } from '@idunn/release';
+import { type ProjectContract, type ProjectServer, passwordVariableOf, serverContainer } from '@idunn/config';
 import { escaped } from '../model.ts';
 import { LONE_SERVICE } from '../read/config.ts';
 

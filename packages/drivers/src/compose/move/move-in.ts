@@ -1,9 +1,9 @@
 // `MigrationPort.moveIn`: the steps of a take-over after its rehearsal. Each is safe to repeat.
 import { rename } from 'node:fs/promises';
 import type { MoveInReport, MoveInRequest } from '@idunn/authority';
+import { projectOf, type StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { projectOf, type StateContract } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
 import { makeDirectory } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';

@@ -1,9 +1,9 @@
 // Adds to a backup's copy of the data a folder in which plain Compose runs the project.
 import { chmod, rename, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
 import { readImageList } from '../images/list.ts';

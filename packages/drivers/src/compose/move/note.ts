@@ -1,7 +1,7 @@
 // What the host remembers of a take-over. It writes the note before it changes an old container (I6).
 import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';

@@ -1,6 +1,6 @@
 // The compose files with which a backup runs without Idunn. They name variables, and hold no value. Pure.
 import { dirname, join, relative } from 'node:path';
-import type { ProjectContract } from '@idunn/release';
+import type { ProjectContract } from '@idunn/config';
 import { type ComposeModel, escaped, type ModelMount, unescaped } from '../model.ts';
 import { PLAIN_PATH } from '../names.ts';
 import { TEMPLATE_ENV_FILE } from '../read/coolify/override.ts';

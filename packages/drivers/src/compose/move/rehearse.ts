@@ -1,8 +1,9 @@
 // The rehearsal of a take-over: copies the old project's data while it serves, and tries the release on a copy of that.
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { projectOf, type ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';

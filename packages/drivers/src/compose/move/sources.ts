@@ -1,8 +1,8 @@
 // Finds the old project's data on the machine, and what of it the new project would leave behind.
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
+import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';

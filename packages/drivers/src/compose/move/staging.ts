@@ -1,9 +1,10 @@
 // Copies the old project's data into a data directory that nothing uses yet. It only reads the old data (C5).
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PROJECT_ARTIFACTS, projectOf, type ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { FREEZE_BUDGET_MS } from '../data/budget.ts';

@@ -1,8 +1,9 @@
 // What the first `up`, the planner and the build need to know of a project that plain Compose runs.
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
+import type { ProjectOutline } from '@idunn/config';
 import { readPlainFile } from '@idunn/kernel';
-import type { ProjectOrder, ProjectOutline, ProjectSurvey } from '@idunn/release';
+import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';

@@ -1,6 +1,7 @@
 // Whether the old project may start again, and whether the copy of its data is still current (C5).
+
+import { type Plan, projectOf } from '@idunn/config';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
-import { type Plan, projectOf } from '@idunn/release';
 import type { ProjectPlacement } from '../names.ts';
 import type { WithEngine } from '../run/engine-api.ts';
 import { readLedger } from '../run/stored.ts';

@@ -1,7 +1,7 @@
 // After a trial, looks at the live project for a cause to pause its website.
 import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
 import { bounded } from '../../state/migration/findings.ts';
 import { kernelFile } from '../../system/memory.ts';

@@ -2,8 +2,9 @@
 
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ReleaseProgress, StateContract } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { stateOf } from '../../state/backups/stores.ts';
 import { namesIn } from '../../system/files.ts';
 import { copyProjectData } from '../data/copy.ts';

@@ -2,9 +2,10 @@
 // root's logins, and with the egress proxy as its only network.
 import { addAbortListener } from 'node:events';
 import { totalmem } from 'node:os';
+import { type ComposeGrant, type DockerfileGrant, projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
-import { type ComposeGrant, type DockerfileGrant, projectOf, stagesDirectory } from '@idunn/release';
+import { stagesDirectory } from '@idunn/release';
 import { type BuildSurroundings, startBuild } from '../../build/dockerfile/build.ts';
 import { wayToBuildKit } from '../../build/dockerfile/builder.ts';
 import { asClone } from '../../build/dockerfile/clone.ts';

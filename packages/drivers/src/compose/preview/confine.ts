@@ -1,7 +1,7 @@
 // Gives a preview's containers their user, their limits and their closed network.
 import { availableParallelism, totalmem } from 'node:os';
+import { type LaunchContract, projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import { type LaunchContract, projectOf } from '@idunn/release';
 import type { FileOwner } from '../../system/files.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { itemsOf, tableOf } from '../read/grants/findings.ts';

@@ -1,7 +1,9 @@
 // Pulls and builds a preview's images. Compose does neither, because it has root's logins and every image and cache.
+
+import { type ComposeGrant, projectOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
-import { type ComposeGrant, projectOf, stagesDirectory } from '@idunn/release';
+import { stagesDirectory } from '@idunn/release';
 import type { Built } from '../../build/dockerfile/engine-build.ts';
 import { layerKey, layerOwner } from '../../build/dockerfile/layers.ts';
 import { pruneLayers } from '../../build/dockerfile/seal-image.ts';

@@ -1,6 +1,8 @@
 // What the plan of a preview holds of its model. Pure.
+
+import type { ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProjectOrder, ProjectOutline } from '@idunn/release';
+import type { ProjectOrder } from '@idunn/release';
 import type { TrackedAt } from '../read/grants/findings.ts';
 import type { Inspection } from '../read/inspect.ts';
 import { judgeFor, outlineOf, websiteOf } from '../read/outline.ts';

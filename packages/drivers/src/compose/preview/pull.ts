@@ -1,7 +1,8 @@
 // I11: a branch gets only the images that anybody could pull, and those that the operator names.
+
+import { isPublicRegistry } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type ImageName, isOfRegistries } from '@idunn/kernel/dockerfile';
-import { isPublicRegistry } from '@idunn/release';
 import { type BaseImage, obtainBase, RELEASES } from '../../build/dockerfile/base-images.ts';
 import type { ImageWork } from '../images/call.ts';
 import { inspectImage } from '../images/engine.ts';

@@ -1,7 +1,7 @@
 // An empty database passes every trial, so a project that leaves its data behind must be noticed before one (I15).
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { ProjectOutline } from '@idunn/release';
+import type { ProjectOutline } from '@idunn/config';
 import { volumePath } from '../names.ts';
 
 /** A directory with more entries than this is taken to hold data. */

@@ -1,6 +1,6 @@
 import { normalize } from 'node:path';
+import type { ProjectFiles } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import type { ProjectFiles } from '@idunn/release';
 import { invalid } from './config.ts';
 import { settingIn } from './env-file.ts';
 import { FILE_LIMIT_BYTES, trackedAt, trackedText } from './tree.ts';

@@ -1,5 +1,6 @@
 // One reading of a project by `docker compose config`.
 import { dirname, join } from 'node:path';
+import type { ProjectFiles } from '@idunn/config';
 import {
   digestBytes,
   digestJson,
@@ -10,7 +11,6 @@ import {
   refusal,
   refused,
 } from '@idunn/kernel';
-import type { ProjectFiles } from '@idunn/release';
 import { type ComposeModel, escaped, modelSchema } from '../model.ts';
 import { HOME_PATH, TREE_PATH } from '../names.ts';
 import type { ProgramEnd } from '../program.ts';

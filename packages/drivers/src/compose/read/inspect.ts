@@ -1,7 +1,8 @@
 // The first reading of a commit. It finds out which variables and files the project lacks, by asking Compose again.
 import { relative } from 'node:path';
+import type { SecretGrant } from '@idunn/config';
 import { type Outcome, ok, parseJsonOrNull, type Refusal, refused } from '@idunn/kernel';
-import type { ProjectOrder, SecretGrant } from '@idunn/release';
+import type { ProjectOrder } from '@idunn/release';
 import { readSecret } from '../../system/secrets/gather.ts';
 import { type ComposeModel, fileVariablesOf } from '../model.ts';
 import { TREE_PATH } from '../names.ts';

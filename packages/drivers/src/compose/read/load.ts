@@ -1,5 +1,5 @@
+import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import type { LoadProject } from '../ports.ts';
 import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';

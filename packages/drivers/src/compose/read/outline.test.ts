@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { ProjectOrder, ProjectOutline } from '@idunn/release';
+import type { ProjectOutline } from '@idunn/config';
+import type { ProjectOrder } from '@idunn/release';
 import { modelSchema } from '../model.ts';
 import { TREE_PATH } from '../names.ts';
 import { anonymousVolume } from '../run/storage.ts';

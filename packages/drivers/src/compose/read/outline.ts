@@ -1,12 +1,8 @@
 // What a plan holds of a model. Pure.
+
+import type { ProjectContract, ProjectOutline, PublishedPort } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import {
-  hostsOverlap,
-  type ProjectContract,
-  type ProjectOrder,
-  type ProjectOutline,
-  type PublishedPort,
-} from '@idunn/release';
+import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
 import { changesOf } from './changes.ts';

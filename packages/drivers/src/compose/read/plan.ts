@@ -1,5 +1,6 @@
+import type { ProjectOutline } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { ProjectOrder, ProjectOutline } from '@idunn/release';
+import type { ProjectOrder } from '@idunn/release';
 import { outlinePreview } from '../preview/outline.ts';
 import { type LimitKinds, withEnforcement } from '../run/enforcement.ts';
 import { inspectProject } from './inspect.ts';

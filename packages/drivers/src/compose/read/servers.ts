@@ -1,4 +1,4 @@
-import { type ProjectServer, passwordVariableOf, serverContainer } from '@idunn/release';
+import { type ProjectServer, passwordVariableOf, serverContainer } from '@idunn/config';
 import { type ComposeModel, unescaped } from '../model.ts';
 
 /** Adds a server of `idunn add` to a lone Dockerfile's model. A variable that the operator has set keeps its value. */

@@ -1,5 +1,5 @@
+import type { ProjectFiles, SecretGrant } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { ProjectFiles, SecretGrant } from '@idunn/release';
 import { redactorOf, redactText } from '../../runtime/activations/log-file.ts';
 import { gatherSecrets, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ProjectOutline } from '@idunn/release';
+import type { ProjectOutline } from '@idunn/config';
 import type { ComposeModel } from '../model.ts';
 import { type LimitKinds, withEnforcement } from './enforcement.ts';
 

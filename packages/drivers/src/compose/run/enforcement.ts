@@ -1,6 +1,8 @@
 // Which limits Docker can enforce. Without their cgroup controllers, it drops most of them and starts the container.
+
+import type { ProjectContract, ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { ProjectContract, ProjectOrder, ProjectOutline } from '@idunn/release';
+import type { ProjectOrder } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { readJson, type WithEngine } from './engine-api.ts';

@@ -1,4 +1,4 @@
-import type { ProjectContract } from '@idunn/release';
+import type { ProjectContract } from '@idunn/config';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { tableOf } from '../read/grants/findings.ts';
 import { deployOf, mapValues } from './services.ts';

@@ -1,9 +1,9 @@
 // Makes every mounted path of a placement exist, before the engine could create it or follow a link in it.
 import { chmod, open, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PROJECT_ARTIFACTS } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';

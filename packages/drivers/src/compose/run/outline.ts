@@ -1,5 +1,5 @@
 // What starting and watching a project need to know of each service. It holds no secret, so it may be stored. Pure.
-import { projectOf } from '@idunn/release';
+import { projectOf } from '@idunn/config';
 import type { RunnableProject } from '../ports.ts';
 import { digestOf } from './digests.ts';
 import { mountsInData } from './mounts.ts';

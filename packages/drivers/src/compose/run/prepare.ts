@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
+import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, digestJson, ok, refusal, refused } from '@idunn/kernel';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/release';
 import { ensureImages } from '../images/sealed.ts';
 import type { PrepareProject } from '../ports.ts';
 import { confinePreview } from '../preview/confine.ts';

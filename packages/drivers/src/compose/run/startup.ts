@@ -1,6 +1,7 @@
 // Starts a project's missing containers in Compose's order, and sees them through until all is up.
+
+import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';

@@ -1,6 +1,7 @@
 // The two starts of production's release on a copy (C2): one scrubs the data, and one loads it into new servers.
+
+import type { LaunchContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
 import type { ScrubRequest } from '../../state/scrub/scrub-backup.ts';
 import type { ProjectTrimOrders } from '../../state/scrub/trim-project.ts';
 import type { ComposeContext } from '../context.ts';

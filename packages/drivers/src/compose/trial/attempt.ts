@@ -1,6 +1,7 @@
 // Starts a build on a fresh copy of the live data, as one piece of background work.
+
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { copyProjectData } from '../data/copy.ts';
 import type { DataCopy } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';

@@ -1,7 +1,8 @@
 // `MigrationPort.rehearse` for a project: tries a release on a copy of the whole project, while the live one serves.
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { projectOf, type RehearsalContract, type ReleaseProgress, type StateContract } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { withPauseCause } from '../overlap/judge.ts';

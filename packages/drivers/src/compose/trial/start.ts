@@ -1,6 +1,8 @@
 // One start of a project on its copy: the containers, their health checks, and the website.
+
+import { type HealthContract, projectOf } from '@idunn/config';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
-import { type HealthContract, projectOf, type ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { kernelFile } from '../../system/memory.ts';
 import { LABEL } from '../names.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';

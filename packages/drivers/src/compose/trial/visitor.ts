@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { type ReplayOrders, replayedPageSchema } from '@idunn/authority';
+import type { HealthContract } from '@idunn/config';
 import { messageOf, parseJsonOrNull, pause, type Timers } from '@idunn/kernel';
-import type { HealthContract } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 

@@ -1,5 +1,5 @@
+import type { ProjectContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProjectContract } from '@idunn/release';
 import { nameAmong } from './describe.ts';
 import { type InspectedContainer, serviceOf } from './engine.ts';
 

@@ -1,5 +1,6 @@
 import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
-import type { ContainerStatus, ProjectContract } from '@idunn/release';
+import type { ProjectContract } from '@idunn/config';
+import type { ContainerStatus } from '@idunn/release';
 import { RUN_LABEL } from '../run/services.ts';
 import { type InspectedContainer, numberOf, serviceOf } from './engine.ts';
 import type { ContainerNote } from './notes.ts';

@@ -1,8 +1,8 @@
 // `idunn exec` in a container of a project, as `docker compose exec` would run it. But as beside any other service,
 // what a terminal has started ends with it.
 import { join } from 'node:path';
+import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
-import { projectOf } from '@idunn/release';
 import { z } from 'zod';
 import { call, textOf } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';

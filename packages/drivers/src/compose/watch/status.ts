@@ -1,6 +1,6 @@
+import { type Plan, projectOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';
-import { type Plan, projectOf } from '@idunn/release';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
 import { processesOfContainer } from '../../system/background/priority.ts';

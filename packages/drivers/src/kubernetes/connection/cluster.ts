@@ -1,6 +1,6 @@
 import { type MachineLink, MachineSilent, type MachineStanding } from '@idunn/authority';
+import type { ClusterSettings } from '@idunn/config';
 import { type Clock, messageOf, pause, type Timers } from '@idunn/kernel';
-import type { ClusterSettings } from '@idunn/release';
 import { LABEL } from '../names.ts';
 import type { KubeKinds, KubeObject, KubePod } from '../objects.ts';
 import { ClusterApi, messageIn } from './api.ts';

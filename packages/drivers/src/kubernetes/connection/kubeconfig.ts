@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { ClusterSettings } from '@idunn/config';
 import { messageOf, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
 import { accessCluster, type ClusterAccess } from '@idunn/ladder/kubernetes';
-import type { ClusterSettings } from '@idunn/release';
 
 /** Reads the one kubeconfig that the settings name. No variable and no home directory supplies another. */
 export async function readKubeconfig(

@@ -1,5 +1,5 @@
+import { loginVariables, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { loginVariables, serverStoreOf } from '@idunn/release';
 import { holderLogin } from '../../runtime/activations/logins.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec } from '../../runtime/supervisor/executing.ts';
 import type { KubePod } from '../objects.ts';

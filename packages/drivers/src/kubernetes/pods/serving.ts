@@ -1,4 +1,4 @@
-import { type AttendedHealth, type LaunchContract, type Probe, podContractOf } from '@idunn/release';
+import { type AttendedHealth, type LaunchContract, type Probe, podContractOf } from '@idunn/config';
 import { MAIN } from '../names.ts';
 import { literal, type PodAdditions } from './template.ts';
 

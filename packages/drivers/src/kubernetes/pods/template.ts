@@ -1,4 +1,4 @@
-import { type LaunchContract, podContractOf, serverStoreOf } from '@idunn/release';
+import { type LaunchContract, podContractOf, serverStoreOf } from '@idunn/config';
 import { SCRATCH } from '../../runtime/containers/images.ts';
 import { type ContainerImage, IMAGE_GROUP } from '../../runtime/containers/model.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';

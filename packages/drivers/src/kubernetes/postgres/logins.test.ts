@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { StateContract } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { authorityFileOf, checkAddresses, loginsForPods } from './logins.ts';
 
 async function verdictOn(server: string, pooler?: string): Promise<string> {

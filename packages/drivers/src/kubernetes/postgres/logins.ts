@@ -1,5 +1,5 @@
+import { isLoopback, type StateContract } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { isLoopback, type StateContract } from '@idunn/release';
 import { addressOf, parseUrl } from '../../state/postgres/url.ts';
 import type { DatabaseLogins } from '../../state/store/port.ts';
 

@@ -1,5 +1,5 @@
 import type { RouteMember } from '@idunn/authority';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import type { Ask } from '@idunn/router';
 import { ownNode } from '../../runtime/containers/own-node.ts';
 import { labelsOf, MAIN, type PodOwner } from '../names.ts';

@@ -1,5 +1,5 @@
+import { type ClusterSettings, hasCertificateIssuer, type RouteContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ClusterSettings, hasCertificateIssuer, type RouteContract } from '@idunn/release';
 import type { Cluster } from '../connection/cluster.ts';
 import { LABEL, labelOf, MAIN } from '../names.ts';
 import type { KubeKinds } from '../objects.ts';

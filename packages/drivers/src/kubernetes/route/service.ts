@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { RouteMember, RouteState } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { parseJsonOrNull } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { LABEL, labelOf, labelsOf, MAIN, ROUTER } from '../names.ts';
 import type { KubeLabels, KubeService } from '../objects.ts';
 

@@ -1,5 +1,5 @@
+import type { LaunchContract } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
 import type { WorkloadDriverOptions } from '../../runtime/activations/options.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import type { PodImage } from '../pods/template.ts';

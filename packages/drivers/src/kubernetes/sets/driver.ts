@@ -1,7 +1,7 @@
 import type { MintRequest, PodPort } from '@idunn/authority';
+import { podContractOf } from '@idunn/config';
 import { absent, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { podContractOf } from '@idunn/release';
 import { createWorkloadDriver, type WorkloadDriver } from '../../runtime/activations/driver.ts';
 import { fillWords } from '../../runtime/activations/launch-command.ts';
 import { PodLogs } from '../logs/pod-logs.ts';

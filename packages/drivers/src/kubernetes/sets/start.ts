@@ -1,5 +1,5 @@
+import { podContractOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { podContractOf } from '@idunn/release';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { keptValues } from '../../runtime/activations/secrets.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';

@@ -1,6 +1,4 @@
 import { dirname, join } from 'node:path';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Activation } from '@idunn/readiness';
 import {
   type HostInterpreter,
   type ImageProgram,
@@ -10,7 +8,9 @@ import {
   packagedOf,
   type SealedInterpreter,
   type StateContract,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Activation } from '@idunn/readiness';
 import { endpointSocketIn } from './activation-directory.ts';
 
 /** The command line, environment and directory of one activation. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { MintRequest } from '@idunn/authority';
+import { traitsOf } from '@idunn/config';
 import { type Header, type JsonObject, publicKeyOf, type SigningKey } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { traitsOf } from '@idunn/release';
 import type { ProbeWords } from './probe-command.ts';
 import { loginSecretNames } from './secrets.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
+import { loginVariables, type StateContract, serverStoreOf, traitsOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
-import { loginVariables, type StateContract, serverStoreOf, traitsOf } from '@idunn/release';
 import { placePrivate, readOwnIfThere } from '../../system/files.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';

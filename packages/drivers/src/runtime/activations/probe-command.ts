@@ -1,6 +1,6 @@
 import type { MintRequest } from '@idunn/authority';
+import type { LaunchContract, Probe } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { LaunchContract, Probe } from '@idunn/release';
 import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
 import { fillWords, type LaunchInput, launchWords } from './launch-command.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { type StoreBench, storeBench } from '../../system/secrets/testing/store.ts';
 import { Bench, must } from '../process/testing/bench.ts';
 import { logged } from '../process/testing/logs.ts';

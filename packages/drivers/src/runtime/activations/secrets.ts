@@ -1,9 +1,9 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
+import { type LaunchContract, type SecretGrant, type StateContract, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { pin } from '@idunn/kernel/ownership';
-import { type LaunchContract, type SecretGrant, type StateContract, serverStoreOf } from '@idunn/release';
 import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
 import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
 import type { SecretValue } from '../../system/secrets/records.ts';

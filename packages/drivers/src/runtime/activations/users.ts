@@ -1,6 +1,6 @@
 import type { LaunchRequest } from '@idunn/authority';
+import { containerOf, hasDynamicUser, traitsOf } from '@idunn/config';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
-import { containerOf, hasDynamicUser, traitsOf } from '@idunn/release';
 import { rangeOf } from '../../system/user/id-range.ts';
 import type { SeparateUsers } from '../supervisor/port.ts';
 

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Digest, digestJson, isDigest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type ContainerContract,
   containerOf,
   IMAGE_LAYERS,
   type ImageProgram,
   type LaunchContract,
-  writeDurably,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Digest, digestJson, isDigest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { writeDurably } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 import { type ImageArchive, readImageArchive } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Exit } from '@idunn/authority';
+import { type ContainerContract, containerOf, type LaunchContract } from '@idunn/config';
 import {
   absent,
   type Evidence,
@@ -15,7 +16,6 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
-import { type ContainerContract, containerOf, type LaunchContract } from '@idunn/release';
 import { inspectRoot } from '../../state/sqlite-lease/store-file.ts';
 import { seedStore } from '../../state/store/seed.ts';
 import { readArgv } from '../../system/linux/proc.ts';

@@ -1,7 +1,7 @@
 // Decides who the root of a container is on this machine.
 import { readFileSync } from 'node:fs';
+import type { ContainerContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ContainerContract } from '@idunn/release';
 import type { FileOwner } from '../../system/files.ts';
 import { firstIdOf, HIGHEST_USER, RANGE_IDS, type SubordinateIds, subordinateIds } from '../../system/user/id-range.ts';
 import type { EngineSecurity } from './model.ts';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { lchown, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type ContainerContract, hasOwnNetwork } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type ContainerContract, hasOwnNetwork } from '@idunn/release';
 import { KILLED_FIRST, PREVIEW_WEIGHT } from '../../system/background/priority.ts';
 import { groupsOf } from '../../system/linux/devices.ts';
 import { linkHost } from '../process/database-relay/destinations.ts';

@@ -1,5 +1,5 @@
+import { containerOf, isBuiltImage, type LaunchContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { containerOf, isBuiltImage, type LaunchContract } from '@idunn/release';
 import { RANGE_IDS, type RangedIdentity } from '../../system/user/id-range.ts';
 import type { ContainerEngine } from './engine.ts';
 import { type ImageUser, imageUserOf, isRootUser, ROOT_USER } from './image-user.ts';

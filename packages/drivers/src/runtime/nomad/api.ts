@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { request as http, type IncomingMessage } from 'node:http';
 import { request as https, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
+import type { NomadSettings } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readSecretFile } from '@idunn/kernel/ownership';
-import type { NomadSettings } from '@idunn/release';
 import type { ZodType } from 'zod';
 
 const ANSWER_MS = 10_000;

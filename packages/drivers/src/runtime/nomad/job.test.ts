@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ResourceLimits } from '@idunn/release';
+import type { ResourceLimits } from '@idunn/config';
 import { jobOf } from './job.ts';
 
 const NONE = { memoryBytes: null, processes: null, openFiles: null, logBytes: 1, logFiles: 1 };

@@ -1,5 +1,5 @@
+import type { ResourceLimits } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ResourceLimits } from '@idunn/release';
 import { enforcesResources, type NomadNode } from './node.ts';
 
 const MEBIBYTE = 1_048_576;

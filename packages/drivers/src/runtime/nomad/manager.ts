@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { NomadContract, NomadSettings } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
-import type { NomadContract, NomadSettings } from '@idunn/release';
 import { z } from 'zod';
 import {
   createPrivate,

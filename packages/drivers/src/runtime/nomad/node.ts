@@ -1,5 +1,5 @@
+import type { NomadSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { NomadSettings } from '@idunn/release';
 import { z } from 'zod';
 import type { DriverTrial } from '../../system/trial.ts';
 import { askNomad } from './api.ts';

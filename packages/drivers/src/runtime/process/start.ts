@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ProcessHandle } from '@idunn/authority';
+import type { LaunchContract } from '@idunn/config';
 import { digestJson, type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
 import { ifAllowed, PREVIEW_WEIGHT } from '../../system/background/priority.ts';
 import { type Hierarchy, makeGroup, removeGroup, setGroup } from '../../system/linux/control-group.ts';
 import { identify, type Standpoint } from '../../system/linux/identity.ts';

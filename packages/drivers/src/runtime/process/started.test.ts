@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import type { LaunchContract, LaunchProgram } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
-import type { LaunchContract, LaunchProgram } from '@idunn/release';
 import { Bench, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 

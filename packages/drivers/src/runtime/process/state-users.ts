@@ -1,5 +1,5 @@
+import { traitsOf } from '@idunn/config';
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
 import { StateAccess, type StateUser } from '../../system/user/access-grants.ts';
 import type { SeparateUsers, StartRequest } from '../supervisor/port.ts';
 import type { Launches } from './launches.ts';

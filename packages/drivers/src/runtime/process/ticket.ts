@@ -1,6 +1,6 @@
+import type { ManagerContract, StateContract } from '@idunn/config';
 import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
 import { type ProcessIdentity, processIdentitySchema } from '@idunn/readiness';
-import type { ManagerContract, StateContract } from '@idunn/release';
 import { z } from 'zod';
 import { createPrivate, placePrivate, readOwnIfThere } from '../../system/files.ts';
 import type { ProcessFiles } from './process-files.ts';

@@ -1,6 +1,6 @@
 import type { Exit } from '@idunn/authority';
+import type { LaunchContract, ManagerContract, WorkloadIdentity } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { LaunchContract, ManagerContract, WorkloadIdentity } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Attached } from './joining.ts';

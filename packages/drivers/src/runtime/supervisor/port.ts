@@ -1,6 +1,6 @@
 import type { DriverHandle, WorkloadCapabilities, WorkloadPort } from '@idunn/authority';
+import type { LaunchContract, WorkloadIdentity } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { LaunchContract, WorkloadIdentity } from '@idunn/release';
 import type { MemberProcess } from '@idunn/router';
 import type { LogLimits } from '../activations/log-file.ts';
 import type { Executing } from './executing.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { ResourceLimits } from '@idunn/config';
 import { isErrno, type Refusal, refusal } from '@idunn/kernel';
-import type { ResourceLimits } from '@idunn/release';
 import { ownGroup, parseHierarchies } from '../../system/linux/control-group.ts';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 

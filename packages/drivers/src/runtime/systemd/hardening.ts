@@ -1,4 +1,4 @@
-import { PROTECTIONS, type Protection } from '@idunn/release';
+import { PROTECTIONS, type Protection } from '@idunn/config';
 import type { UnitProperty } from './bus.ts';
 
 const on = (name: string): UnitProperty => [name, ['b', true]];

@@ -1,6 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Exit } from '@idunn/authority';
+import type { SystemdContract, WorkloadIdentity } from '@idunn/config';
 import {
   absent,
   messageOf,
@@ -15,7 +16,6 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { SystemdContract, WorkloadIdentity } from '@idunn/release';
 import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';

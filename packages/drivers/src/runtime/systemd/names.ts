@@ -1,5 +1,5 @@
+import type { SystemdContract } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import type { SystemdContract } from '@idunn/release';
 
 /** The unit of an activation, or of a joined process `ACTIVATION.NAME`. */
 export const unitName = (fleet: string, { namespace }: SystemdContract, name: string): string =>

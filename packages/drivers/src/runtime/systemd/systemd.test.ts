@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PROTECTIONS, type SystemdContract } from '@idunn/release';
+import { PROTECTIONS, type SystemdContract } from '@idunn/config';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import { wrongUser } from './confinement.ts';
 import { outputOf } from './journal.ts';

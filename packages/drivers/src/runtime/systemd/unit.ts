@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Protection, ResourceLimits, SystemdContract } from '@idunn/release';
+import type { Protection, ResourceLimits, SystemdContract } from '@idunn/config';
 import { isBelow } from '../../system/sandbox/view.ts';
 import type { ActivationFiles } from '../activations/activation-directory.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';

@@ -1,6 +1,6 @@
+import type { ResourceLimits } from '@idunn/config';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import { jobName, kernel32, openJob, windowsCalls, windowsError, withHandle } from '@idunn/kernel/ownership';
-import type { ResourceLimits } from '@idunn/release';
 
 const calls = windowsCalls('kernel32.dll', {
   CreateJobObjectW: 'intptr (void *, str16)',

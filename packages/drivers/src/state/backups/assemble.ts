@@ -1,10 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { StateStore } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import type { StateStore } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import type { BackupFile } from './directory.ts';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { MigrationGrant } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { type BackupFile, fileNameOf, removeBackup } from './directory.ts';
 import type { BackupDriver } from './driver.ts';
 import { type MigrationFacts, migrationFacts } from './manifest.ts';

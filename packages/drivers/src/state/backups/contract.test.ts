@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must, restorePortContract, SAMPLE_BUILD } from '@idunn/authority/testing';
+import type { StateContract } from '@idunn/config';
 import { systemTimers } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { createSqliteLease } from '../sqlite-lease/driver.ts';
 import { createBackupDriver } from './driver.ts';
 

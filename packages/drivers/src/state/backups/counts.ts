@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import type { RowCounts } from '../copy/copy-orders.ts';
 import { countRowsIn } from '../copy/count-rows.ts';
 import { walk } from '../copy/walk.ts';

@@ -1,8 +1,8 @@
 import { accessSync, constants, readFileSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Refusal, refusal } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
 import { inspectRoot } from '../sqlite-lease/store-file.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LaunchValue, SecretGrant } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { LaunchValue, SecretGrant } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { otherDatabases } from './other-databases.ts';
 

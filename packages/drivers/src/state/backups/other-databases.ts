@@ -1,5 +1,5 @@
+import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/config';
 import { parseServer, SERVERS } from '@idunn/kernel';
-import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/release';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 
 const QUEUE = 'Redis';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { LaunchContract, StateContract } from '@idunn/release';
 import { restingRange } from '../../system/user/id-range.ts';
 import { makeCopy } from '../copy/make-copy.ts';
 import { listingIn, notCopied } from '../store/root-snapshot.ts';

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { PROJECT_STORE, type StateContract } from '@idunn/release';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { readLedger } from '../../compose/run/stored.ts';
 import { inForeground } from '../../system/background/background.ts';
 import { packExact } from '../exact/pack.ts';

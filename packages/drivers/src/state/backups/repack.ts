@@ -1,7 +1,7 @@
 // Writes a backup anew as one file, without unpacking it. Only the archiver runs this.
 import { dirname } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { holesIn } from '../copy/sparse.ts';
 import { metadataIn, paxOf } from '../exact/headers.ts';
 import { type BackupManifest, ContentDigest } from './manifest.ts';

@@ -1,6 +1,6 @@
+import type { StateContract } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
-import type { StateContract } from '@idunn/release';
 import type { ExactPartsOrders } from '../exact/pack-parts.ts';
 import type { NamedStatements } from '../scrub/sqlite.ts';
 import type { TrimOrders } from '../scrub/trim-copy.ts';

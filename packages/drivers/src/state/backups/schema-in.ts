@@ -1,4 +1,4 @@
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import type { BackupManifest } from './manifest.ts';
 
 /** A schema is by default named after its service, so another service's `shop/1` is this one's `staging/1`. */

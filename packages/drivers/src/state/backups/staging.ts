@@ -1,7 +1,7 @@
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
+import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/config';
 import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
-import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/release';
 import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
 import { serverFor, storesFor } from '../store/stores.ts';

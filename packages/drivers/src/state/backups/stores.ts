@@ -1,7 +1,7 @@
+import type { Plan, StateContract, StateStore } from '@idunn/config';
+import { type ServerKind, serverStoreOf } from '@idunn/config/traits';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { Plan, ServerKind, StateContract, StateStore } from '@idunn/release';
-import { serverStoreOf } from '@idunn/release/traits';
 
 export function stateOf({ state, target }: Plan): StateContract {
   if (state === null) throw new TypeError(`${target} keeps no state`);

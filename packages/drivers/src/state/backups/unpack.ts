@@ -15,9 +15,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { RESTING } from '../../system/user/id-range.ts';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { openAnySchema } from '../copy/copy-database.ts';

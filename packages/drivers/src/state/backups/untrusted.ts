@@ -1,5 +1,5 @@
 // The rules for a backup that came from a browser. It may hold only what the service itself could have written. Pure.
-import { PROJECT_STORE, type StateContract } from '@idunn/release';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import type { Metadata } from '../exact/metadata.ts';
 import { type ArchiveEntry, STATE } from './manifest.ts';
 

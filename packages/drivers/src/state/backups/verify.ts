@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { type BackupFile, bytesOf } from './directory.ts';
 import { runArchiver } from './run-archiver.ts';
 import type { Scratch } from './scratch.ts';

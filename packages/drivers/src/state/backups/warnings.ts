@@ -1,4 +1,4 @@
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import type { BackupSize } from '../store/port.ts';
 import { type ServerStores, storesFor } from '../store/stores.ts';
 import type { Scratch } from './scratch.ts';

@@ -1,5 +1,5 @@
+import type { StateStore } from '@idunn/config';
 import type { CopyFinding, LossKind, SourceFile } from '@idunn/kernel/state-files';
-import type { StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { NameListing } from './walk.ts';
 

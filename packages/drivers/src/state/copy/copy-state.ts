@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, mkdirSync, type Stats, statfsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { StateStore } from '@idunn/config';
 import { resultCodeOf } from '@idunn/kernel';
 import {
   CopyFindings,
@@ -10,7 +11,6 @@ import {
   pinFile,
   WARNINGS,
 } from '@idunn/kernel/state-files';
-import type { StateStore } from '@idunn/release';
 import { copyDatabase } from './copy-database.ts';
 import { makeLike, ownLike } from './copy-file.ts';
 import { type CopyAnswer, type CopyOrders, sourceAt } from './copy-orders.ts';

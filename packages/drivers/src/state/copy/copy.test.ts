@@ -23,8 +23,8 @@ import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import type { StateStore } from '@idunn/config';
 import { systemTimers } from '@idunn/kernel';
-import type { StateStore } from '@idunn/release';
 import type { CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { StateStore } from '@idunn/config';
 import { isEncrypted, pinDirectory } from '@idunn/kernel/state-files';
-import type { StateStore } from '@idunn/release';
 import { openAnySchema } from './copy-database.ts';
 import type { RowCounts } from './copy-orders.ts';
 

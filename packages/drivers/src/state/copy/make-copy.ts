@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/config';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import { chooseUser } from '../../system/user/choose.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';

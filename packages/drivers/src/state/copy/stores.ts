@@ -1,4 +1,4 @@
-import type { StateStore } from '@idunn/release';
+import type { StateStore } from '@idunn/config';
 
 /** The stores that are not nested in another. A database inside a file store is copied and moved with that store. */
 export const outermost = (stores: readonly StateStore[]): readonly StateStore[] =>

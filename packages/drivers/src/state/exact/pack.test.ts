@@ -4,8 +4,8 @@ import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import { removeTree } from '@idunn/kernel/ownership';
-import { PROJECT_STORE, type StateContract } from '@idunn/release';
 import type { BackupFacts } from '../backups/manifest.ts';
 import { unpack } from '../backups/unpack.ts';
 import { type ArchiveSource, writeSources } from '../backups/write-archive.ts';

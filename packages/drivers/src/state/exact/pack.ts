@@ -1,7 +1,7 @@
 // Packs a project's data in the format of every backup. What that format leaves out goes into standard tar headers.
 import { readlinkSync, type Stats } from 'node:fs';
+import { PROJECT_STORE } from '@idunn/config';
 import { pinSync } from '@idunn/kernel/ownership';
-import { PROJECT_STORE } from '@idunn/release';
 import { type ArchiveEntry, type BackupFacts, type BackupManifest, STATE } from '../backups/manifest.ts';
 import { NOWHERE, readArchive } from '../backups/read-archive.ts';
 import { type ArchiveSource, writeSources } from '../backups/write-archive.ts';

@@ -9,8 +9,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { type ArchiveEntry, type BackupManifest, STATE, withWarnings } from '../backups/manifest.ts';
 import { readArchive } from '../backups/read-archive.ts';
 import { schemaIn } from '../backups/schema-in.ts';

@@ -1,4 +1,5 @@
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort, StateChange } from '@idunn/authority';
+import { inLocalContainer, traitsOf } from '@idunn/config';
 import {
   absent,
   type Evidence,
@@ -11,7 +12,6 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
-import { inLocalContainer, traitsOf } from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { urgently } from '../../system/background/urgent.ts';
 import { closeState, openState } from '../../system/user/state-access.ts';

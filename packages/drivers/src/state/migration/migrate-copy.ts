@@ -1,5 +1,5 @@
+import { traitsOf, withoutServer } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { traitsOf, withoutServer } from '@idunn/release';
 import { giveTo } from '../../system/user/give.ts';
 import { stateOf } from '../backups/restore.ts';
 import { runArchiver } from '../backups/run-archiver.ts';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { type Plan, type RehearsalContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Plan, type RehearsalContract, traitsOf } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
 import type { ServerStorePort } from '../store/server-port.ts';
 import { orWithoutOverlays } from '../trial/fallback.ts';

@@ -1,6 +1,6 @@
 import type { StateChange } from '@idunn/authority';
+import { traitsOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { traitsOf } from '@idunn/release';
 import { stateOf } from '../backups/restore.ts';
 import { type SharingFindings, watchSchemas } from '../sharing/findings.ts';
 import type { TrialDatabase } from '../store/server-port.ts';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import type { DatabaseAccess, ReplayChange, ReplayedPage } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { makeDirectory } from '../../system/files.ts';
 import { letPass } from '../../system/user/give.ts';
 import { serverFor } from '../store/stores.ts';

@@ -1,6 +1,6 @@
 import type { DatabaseAccess, MigrationEnd, StateChange } from '@idunn/authority';
+import { companionLaunch, type LaunchContract, type Plan } from '@idunn/config';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import { companionLaunch, type LaunchContract, type Plan } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import type { ConfinedBy, OverlaidCopy } from '../trial/overlays.ts';
 

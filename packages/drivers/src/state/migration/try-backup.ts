@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
+import { inLocalContainer, isServerKind, type Plan } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { inLocalContainer, isServerKind, type Plan } from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { unlinkIfThere } from '../../system/files.ts';
 import { channelInGrants } from '../../system/sandbox/granted-channels.ts';

@@ -1,6 +1,6 @@
 import type { MigrationGrant, UndoOutlook } from '@idunn/authority';
+import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type Plan, type StateContract, traitsOf } from '@idunn/release';
 import type { BackupManifest } from '../backups/manifest.ts';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { stateOf } from '../backups/stores.ts';

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { type Clock, type Outcome, type SigningKey, type Timers, Turns } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { AdminUrls } from '../server/admin-urls.ts';
 import { derivedPassword } from '../server/passwords.ts';

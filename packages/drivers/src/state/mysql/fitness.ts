@@ -1,5 +1,5 @@
+import { isLoopback, type StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isLoopback, type StateContract } from '@idunn/release';
 import type { MysqlAccess, MysqlDatabase } from './access.ts';
 import { hasErrno } from './connection.ts';
 import { type Likeness, likenessOf } from './copies.ts';

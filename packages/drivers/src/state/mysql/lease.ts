@@ -1,6 +1,6 @@
 import type { LeasePort, LeaseRows, OwnerClaim, SwapAnswer, SwapRequest } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { absent, type Outcome, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { claimOfBoth, noteClaim } from '../server/claims.ts';
 import { unknownAfter } from '../server/evidence.ts';
 import { lackOf, readMarker, writeMarker } from '../server/marker.ts';

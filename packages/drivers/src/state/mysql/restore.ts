@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { ServerRestore } from '../store/server-port.ts';
 import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';

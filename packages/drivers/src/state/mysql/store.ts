@@ -1,6 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { stateOf } from '../backups/stores.ts';
 import { readBareDump } from '../server/bare-dump.ts';
 import { liveMigrationOf } from '../server/live-migration.ts';

@@ -1,6 +1,6 @@
 import type { UndoOutlook } from '@idunn/authority';
+import { isLoopback } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { isLoopback } from '@idunn/release';
 import { freeIn, noRoom } from '../server/room.ts';
 import type { MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';

@@ -1,3 +1,4 @@
+import type { PostgresStore, StateContract } from '@idunn/config';
 import {
   type Clock,
   type Outcome,
@@ -9,7 +10,6 @@ import {
   type Timers,
   Turns,
 } from '@idunn/kernel';
-import type { PostgresStore, StateContract } from '@idunn/release';
 import type { SecretSources } from '../../system/secrets/gather.ts';
 import { AdminUrls } from '../server/admin-urls.ts';
 import { derivedPassword } from '../server/passwords.ts';

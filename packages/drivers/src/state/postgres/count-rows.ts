@@ -1,4 +1,4 @@
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import type { RowCounts } from '../copy/copy-orders.ts';
 import { connect, identifier, inSession } from './connection.ts';
 import { databaseOf } from './names.ts';

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier, inSession, NO_PRIVILEGE } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { PostgresServers } from './port.ts';

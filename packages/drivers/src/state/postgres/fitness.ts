@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
+import { isLoopback } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { isLoopback } from '@idunn/release';
 import type { StateDatabase } from './access.ts';
 import { identifier, inSession, SqlError } from './connection.ts';
 import { lockOut } from './fence.ts';

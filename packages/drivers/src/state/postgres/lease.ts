@@ -1,6 +1,6 @@
 import type { LeasePort, StateSight } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, seen } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { unknownAfter } from '../server/evidence.ts';
 import { isEarlierCopy, lackOf, readMarker } from '../server/marker.ts';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { joinRole } from './administration.ts';
 import { identifier, inSession, literal } from './connection.ts';
 import { untrustedIn } from './extensions.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 
 type Named = Pick<StateContract, 'stateId'>;
 

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { Session } from '../server/session.ts';
 import { type DatabaseLogins } from '../store/port.ts';
 

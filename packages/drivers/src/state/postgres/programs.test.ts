@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
+import type { StateContract } from '@idunn/config';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { StateContract } from '@idunn/release';
 import { findServersIn } from '../../system/installed-servers.ts';
 import { findPrograms } from './programs.ts';
 

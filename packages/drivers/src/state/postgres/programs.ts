@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { basename, delimiter, dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
-import type { StateContract } from '@idunn/release';
 import { installedServers } from '../../system/installed-servers.ts';
 import type { Session } from './port.ts';
 

@@ -1,6 +1,6 @@
 import { grantIdOf, type LeaseRow } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { identifier, inSession, literal, orRefusal } from './connection.ts';
 import { loadDatabase } from './load.ts';
 import { databaseOf } from './names.ts';

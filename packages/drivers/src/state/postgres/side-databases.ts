@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { StateContract } from '@idunn/config';
 import { liken, originOf, type TextSession } from '@idunn/kernel/postgres';
-import type { StateContract } from '@idunn/release';
 import { hasSqlState, identifier, NO_PRIVILEGE } from './connection.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';

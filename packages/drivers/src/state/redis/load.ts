@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import type { Plan } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, refusal, refused, SERVER_MEMORY_LIMIT, type Timers } from '@idunn/kernel';
-import type { Plan } from '@idunn/release';
 import { serverSandbox } from '../../system/sandbox/server.ts';
 import { launchServer } from '../server/temporary.ts';
 

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { connect, type NetConnectOpts } from 'node:net';
 import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { ok, SERVER_PASSWORD, SERVER_SNAPSHOT } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import type { StorePort } from '../store/port.ts';
 

@@ -2,15 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
+import { inLocalContainer, isServerKind, type Plan, type PreviewSettings, type StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import {
-  inLocalContainer,
-  isServerKind,
-  type Plan,
-  type PreviewSettings,
-  type ProjectOrder,
-  type StateContract,
-} from '@idunn/release';
+import type { ProjectOrder } from '@idunn/release';
 import { inForeground } from '../../system/background/background.ts';
 import { placePrivate } from '../../system/files.ts';
 import { giveTo, letPass, takeBack } from '../../system/user/give.ts';

@@ -2,9 +2,9 @@
 import { existsSync, lstatSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import type { PreviewSettings, StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
 import { SIDE_FILES } from '@idunn/kernel/state-files';
-import type { PreviewSettings, StateContract } from '@idunn/release';
 import { openAnySchema } from '../copy/copy-database.ts';
 import { makeLike } from '../copy/copy-file.ts';
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
+import type { StateContract } from '@idunn/config';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { StateContract } from '@idunn/release';
 import { neutraliseSqlite } from './sqlite.ts';
 import { trimCopy } from './trim-copy.ts';
 

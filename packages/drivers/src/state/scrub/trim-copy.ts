@@ -1,9 +1,9 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isDatabase, SIDE_FILE } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { rewriteSqlite } from './sqlite.ts';
 
 export interface TrimOrders {

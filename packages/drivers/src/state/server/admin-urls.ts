@@ -1,5 +1,5 @@
+import type { SecretGrant, ServerKind } from '@idunn/config';
 import type { Clock, Outcome } from '@idunn/kernel';
-import type { SecretGrant, ServerKind } from '@idunn/release';
 import { noServer } from '../../system/secrets/check.ts';
 import { hurried, readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 

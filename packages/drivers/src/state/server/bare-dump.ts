@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { VerifiedBackup } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { restoringOnly } from '../backups/stores.ts';
 
 /** Describes a database's dump that Idunn did not write. Returns `null` for any other file. */

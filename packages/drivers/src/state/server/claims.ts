@@ -1,6 +1,6 @@
 import type { LeasePort, OwnerClaim } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Evidence, seen } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { readMarker, writeMarker } from './marker.ts';
 
 // Two fleets may share only the server or only the state root, so each of the two has an owner claim.

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { VerifiedBackup } from '@idunn/authority';
+import type { ServerKind } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { ServerKind } from '@idunn/release';
 import { unlinkIfThere } from '../../system/files.ts';
 import { dumpNameOf, restoresOnly, restoringOnly } from '../backups/stores.ts';
 import type { LoadOrder } from '../store/port.ts';

@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
+import { type StateContract, serverStoreOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, readPlainFile, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import { type StateContract, serverStoreOf } from '@idunn/release';
 import { z } from 'zod';
 
 const LARGEST_MARKER_BYTES = 4_096;

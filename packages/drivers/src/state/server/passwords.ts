@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
+import type { ServerKind } from '@idunn/config';
 import type { SigningKey } from '@idunn/kernel';
-import type { ServerKind } from '@idunn/release';
 
 /** A login's password follows from the host's key, so none is stored. */
 export function derivedPassword(key: Pick<SigningKey, 'privateKey'>, kind: ServerKind, login: string): string {

@@ -1,5 +1,5 @@
+import type { StateContract, StateStore } from '@idunn/config';
 import { type CopyContext, runProgram } from '@idunn/kernel/helper';
-import type { StateContract, StateStore } from '@idunn/release';
 import type { RunsAs } from '../../system/user/setpriv.ts';
 import { compareCatalogs } from '../server/compare.ts';
 import type { SqliteCatalog } from './sqlite-catalog.ts';

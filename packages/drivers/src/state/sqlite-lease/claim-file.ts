@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import {
   absent,
   digestBytes,
@@ -29,7 +30,6 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { z } from 'zod';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 

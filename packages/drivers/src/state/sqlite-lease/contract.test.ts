@@ -1,5 +1,5 @@
 import { leasePortContract } from '@idunn/authority/testing';
-import type { StateContract, StateStore } from '@idunn/release';
+import type { StateContract, StateStore } from '@idunn/config';
 import { Yard } from './testing/yard.ts';
 
 const sqlite = (id: string): StateStore => ({ id, kind: 'sqlite', path: `${id}.db` });

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import type { LeasePort, LeaseRows, Marking, OwnerClaim, StateSight, SwapAnswer, SwapRequest } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { type Evidence, type Outcome, systemTimers, type Timers, unknown } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { ExchangeRequest, FinishRequest } from './exchange.ts';
 import { WorkerLink, type WorkerMethod } from './worker-link.ts';
 

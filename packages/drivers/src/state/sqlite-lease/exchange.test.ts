@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import { exchange, finishExchange, INCOMING, replacedIn } from './exchange.ts';
 import { inspectState } from './inspect-state.ts';
 

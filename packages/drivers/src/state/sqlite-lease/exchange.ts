@@ -1,10 +1,10 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES, pinDirectory, RESTORED, RESTORING, SIDE_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { LEASE_FILE } from '../../system/user/lease-carriers.ts';
 import { outermost } from '../copy/stores.ts';
 import { syncDirectory, writeOwnerClaim } from './claim-file.ts';

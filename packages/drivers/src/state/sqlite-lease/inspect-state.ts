@@ -1,6 +1,6 @@
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { readClaimFile } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import type { StateContract, StateStore } from '@idunn/release';
+import type { StateContract, StateStore } from '@idunn/config';
 import { createSqliteLease } from './driver.ts';
 import { codeOf, move, Yard } from './testing/yard.ts';
 

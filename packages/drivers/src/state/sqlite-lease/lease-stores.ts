@@ -9,6 +9,7 @@ import type {
   SwapAnswer,
   SwapRequest,
 } from '@idunn/authority';
+import type { StateContract, StateStore } from '@idunn/config';
 import {
   absent,
   type Clock,
@@ -23,7 +24,6 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
-import type { StateContract, StateStore } from '@idunn/release';
 import { formerCarriers, leaseCarriers } from '../../system/user/lease-carriers.ts';
 import {
   claimedAbove,

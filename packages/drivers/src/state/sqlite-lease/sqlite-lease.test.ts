@@ -16,7 +16,7 @@ import { open, writeFile } from 'node:fs/promises';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { StateStore } from '@idunn/release';
+import type { StateStore } from '@idunn/config';
 import { createSqliteLease } from './driver.ts';
 import { codeOf, move, Yard } from './testing/yard.ts';
 

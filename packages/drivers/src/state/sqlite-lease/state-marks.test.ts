@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { StateSight } from '@idunn/authority';
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import { writeOwnerClaim } from './claim-file.ts';
 import { markState, StateLooks } from './state-marks.ts';
 

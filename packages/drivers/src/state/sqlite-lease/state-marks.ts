@@ -2,6 +2,8 @@ import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Marking, StateSight } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
+import { isServerKind } from '@idunn/config/traits';
 import {
   absent,
   type Evidence,
@@ -14,8 +16,6 @@ import {
   seen,
   unknown,
 } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
-import { isServerKind } from '@idunn/release/traits';
 import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';

@@ -1,6 +1,6 @@
+import type { StateContract, StateStore } from '@idunn/config';
 import type { Clock, Timers } from '@idunn/kernel';
 import { isBusy } from '@idunn/kernel/state-files';
-import type { StateContract, StateStore } from '@idunn/release';
 import type { LeaseConnection } from './store-connection.ts';
 import type { WarmConnections } from './warm-connections.ts';
 

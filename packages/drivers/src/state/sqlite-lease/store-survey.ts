@@ -1,7 +1,7 @@
 import { type BigIntStats, lstatSync, opendirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StateStore } from '@idunn/config';
 import { isErrno, ON_WINDOWS } from '@idunn/kernel';
-import type { StateStore } from '@idunn/release';
 import type { StoreNote } from './marker-file.ts';
 import { parseMounts } from './mounts.ts';
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { LeasePort } from '@idunn/authority';
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 
 export type WorkerMethod =
   | Exclude<keyof LeasePort, 'openRole' | 'lockOut' | 'writers'>

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { StateContract, StateStore } from '@idunn/release';
+import type { StateContract, StateStore } from '@idunn/config';
 import { deleteState } from './delete-state.ts';
 
 async function yard(t: TestContext, files: readonly string[]): Promise<string> {

@@ -1,9 +1,9 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { OWN_FILES, SIDE_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 
 /** The paths of a state's stores, relative to its root. */

@@ -1,7 +1,7 @@
 import type { RestoreRequest, VerifiedBackup } from '@idunn/authority';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
-import type { LaunchContract, StateContract } from '@idunn/release';
 import type { BackupFacts, BackupManifest } from '../backups/manifest.ts';
 import type { PartsOrders } from '../backups/parts/changes.ts';
 

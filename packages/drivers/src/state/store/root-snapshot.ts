@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { CopyFindings, OMISSIONS, OWN_FILES, SIDE_FILE } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import { restingRange } from '../../system/user/id-range.ts';
 import type { PartsOrders } from '../backups/parts/changes.ts';

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { VerifiedBackup } from '@idunn/authority';
+import { containerOf, type Plan, PROJECT_STORE, type StateStore } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { isThere } from '@idunn/kernel/state-files';
-import { containerOf, type Plan, PROJECT_STORE, type StateStore } from '@idunn/release';
 import { diskUsage } from '../../system/disk-usage.ts';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { runArchiver } from '../backups/run-archiver.ts';

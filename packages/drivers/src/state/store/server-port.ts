@@ -6,8 +6,8 @@ import type {
   UndoOutlook,
   VerifiedBackup,
 } from '@idunn/authority';
+import type { RehearsalContract, StateContract } from '@idunn/config';
 import type { Digest, Outcome, Refusal } from '@idunn/kernel';
-import type { RehearsalContract, StateContract } from '@idunn/release';
 import type { RowCounts } from '../copy/copy-orders.ts';
 import type { DatabaseFingerprint } from './fingerprint.ts';
 import type { DatabaseLogins, StorePort } from './port.ts';

@@ -1,4 +1,4 @@
-import { type ServerKind, type StateContract, serverStoreOf } from '@idunn/release';
+import { type ServerKind, type StateContract, serverStoreOf } from '@idunn/config';
 import type { DatabaseLogins, StorePort } from './port.ts';
 import { rootStore } from './root.ts';
 import type { ServerStorePort } from './server-port.ts';

@@ -1,10 +1,10 @@
 import { statSync } from 'node:fs';
 import { access, constants, lstat, readlink, realpath, statfs, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } from '@idunn/release';
 import { makeDirectory, removeEmpty } from '../../system/files.ts';
 import { giveTo, letPass } from '../../system/user/give.ts';
 import type { RunsAs } from '../../system/user/setpriv.ts';

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } from '@idunn/config';
 import { ok, systemTimers } from '@idunn/kernel';
-import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } from '@idunn/release';
 import { mayOverlay, mountsBelow } from './overlays.ts';
 import { onTrialCopy, removeTrialCopy, type TrialCopy } from './trial-copy.ts';
 

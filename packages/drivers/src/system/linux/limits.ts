@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import type { ResourceLimits } from '@idunn/config';
 import { isExecutable, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ResourceLimits } from '@idunn/release';
 import { isDirectory } from '../files.ts';
 import { delegateController, type Hierarchy, makeGroup, removeGroup, setGroup } from './control-group.ts';
 

@@ -1,7 +1,7 @@
 import type { Dirent, Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { boundPaths } from '../listener.ts';
 import { namesOf } from './own-files.ts';
 import { isBelow } from './view.ts';

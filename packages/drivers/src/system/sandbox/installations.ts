@@ -1,7 +1,7 @@
 import { existsSync, globSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { BubblewrapGrant } from '@idunn/release';
+import type { BubblewrapGrant } from '@idunn/config';
 import type { Shown } from './mounts.ts';
 import { isBelow } from './view.ts';
 

@@ -1,4 +1,3 @@
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   SERVER_NAMES,
   type SecretGrant,
@@ -6,7 +5,8 @@ import {
   type StateContract,
   serverStoreOf,
   withCommandSecrets,
-} from '@idunn/release';
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { gatherSecrets, type SecretSources } from './gather.ts';
 import { notSet } from './store.ts';
 

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import type { CommandSecret } from '@idunn/config';
 import {
   killGroup,
   ON_WINDOWS,
@@ -14,7 +15,6 @@ import {
 import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
-import type { CommandSecret } from '@idunn/release';
 import { windowsCommand } from '../batch-file.ts';
 
 const PATH = '/usr/local/bin:/usr/bin:/bin';

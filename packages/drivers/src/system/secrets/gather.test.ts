@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codeOf, must } from '@idunn/authority/testing';
+import type { CommandSecret } from '@idunn/config';
 import { systemTimers as timers } from '@idunn/kernel';
-import type { CommandSecret } from '@idunn/release';
 import { readSecret, variablesOf } from './gather.ts';
 import { ADA, storeBench, valuesOf } from './testing/store.ts';
 

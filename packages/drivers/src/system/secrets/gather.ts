@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
+import type { SecretGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { readSecretFile } from '@idunn/kernel/ownership';
 import { bareLine } from '@idunn/kernel/text';
-import type { SecretGrant } from '@idunn/release';
 import { runSecretCommand } from './command.ts';
 import type { SecretValue } from './records.ts';
 import { notSet, type SecretStore } from './store.ts';

@@ -1,6 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
+import { type StateContract, traitsOf, withoutServer } from '@idunn/config';
 import { type Evidence, type Outcome, ok, Turns } from '@idunn/kernel';
-import { type StateContract, traitsOf, withoutServer } from '@idunn/release';
 import type { RunsAs } from './setpriv.ts';
 import { closeState, letRead, openState } from './state-access.ts';
 

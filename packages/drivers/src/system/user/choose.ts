@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import type { LaunchContract, NamedUser, StateContract } from '@idunn/release';
+import type { LaunchContract, NamedUser, StateContract } from '@idunn/config';
 import { rangeOf } from './id-range.ts';
 import type { RunsAs } from './setpriv.ts';
 

@@ -1,6 +1,6 @@
 // The ids of a container on its machine. "Ranges of ids" in the README explains the numbers.
 import { statSync } from 'node:fs';
-import { containerOf, type LaunchContract, type WorkloadIdentity } from '@idunn/release';
+import { containerOf, type LaunchContract, type WorkloadIdentity } from '@idunn/config';
 import { type FileOwner, readOwnIfThere } from '../files.ts';
 import type { IdRange, RunsAs } from './setpriv.ts';
 

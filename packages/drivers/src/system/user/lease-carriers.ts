@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import type { StateContract, StateStore } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import type { StateContract, StateStore } from '@idunn/release';
 
 /**
  * Idunn's own database for the lease row of a program that never checks it. It has no extension, so that a program does

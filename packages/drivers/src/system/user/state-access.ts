@@ -1,8 +1,8 @@
 import { lstatSync } from 'node:fs';
 import { chmod, opendir, stat } from 'node:fs/promises';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { entriesOf, type Pinned, pin } from '@idunn/kernel/ownership';
-import type { StateContract } from '@idunn/release';
 import { limitAccess } from './access-list.ts';
 import { isMapped, type RangeOwner } from './id-range.ts';
 import type { RunsAs } from './setpriv.ts';

@@ -1,8 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { StateContract } from '@idunn/config';
 import { PathTrust, type Pinned, pin } from '@idunn/kernel/ownership';
 import { SIDE_FILES } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { LEASE_FILE } from './lease-carriers.ts';
 
 /** `directory`: the state root, or one on the way to a store. `files`: a store of files. */

@@ -14,9 +14,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import { seen, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { LaunchContract, StateContract } from '@idunn/release';
 import { processFiles } from '../../runtime/process/process-files.ts';
 import { Bench, codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { logged } from '../../runtime/process/testing/logs.ts';

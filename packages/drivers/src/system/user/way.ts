@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
+import { type LaunchContract, packagedOf, type StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type LaunchContract, packagedOf, type StateContract } from '@idunn/release';
 import { makeDirectory } from '../files.ts';
 import { letPass } from './give.ts';
 import { isClosed } from './modes.ts';

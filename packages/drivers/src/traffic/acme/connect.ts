@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { Agent } from 'node:https';
 import { getCACertificates } from 'node:tls';
+import type { AcmeAuthority } from '@idunn/config';
 import { type Clock, pause, readTextFile, type Timers } from '@idunn/kernel';
-import type { AcmeAuthority } from '@idunn/release';
 import acme, { type Client } from 'acme-client';
 import { readIfThere } from '../../system/files.ts';
 import { busyWaitMs, errorOfAnswer, OrderError, problemOf, retryAfterMs } from './problems.ts';

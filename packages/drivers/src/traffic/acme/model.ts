@@ -1,5 +1,5 @@
+import type { AcmeAuthority } from '@idunn/config';
 import type { Code } from '@idunn/kernel';
-import type { AcmeAuthority } from '@idunn/release';
 
 export type ChallengeType = 'http-01' | 'tls-alpn-01';
 

@@ -1,6 +1,6 @@
 import type { RoutePort } from '@idunn/authority';
+import type { ListenAddress } from '@idunn/config';
 import { type Outcome, ok, refused, seen } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 import type { FirewallKeeper } from './reconciler.ts';
 import { endpointsOf } from './table.ts';
 

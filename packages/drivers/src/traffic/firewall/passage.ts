@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import type { ListenAddress } from '@idunn/release';
+import type { ListenAddress } from '@idunn/config';
 import { ALLOW_MARK, ALLOW_PRIORITY } from './table.ts';
 
 // Follows the first packet of a connection from outside through the rule set, as `nft --json` lists it. A condition

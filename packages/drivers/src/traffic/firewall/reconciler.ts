@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
+import type { ListenAddress } from '@idunn/config';
 import { isErrno, type Outcome, ok, type Refusal, refusal, refused, type Timers, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type ListenAddress, writeDurably } from '@idunn/release';
+import { writeDurably } from '@idunn/release';
 import { z } from 'zod';
 import type { Nft } from './nft.ts';
 import { type Allows, replaceTable, tableOf } from './table.ts';

@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import type { ListenAddress, RouteContract } from '@idunn/release';
+import type { ListenAddress, RouteContract } from '@idunn/config';
 
 /**
  * An accept in one table does not override a drop in another. So an allow also sets this bit of the packet's mark, and

@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
+import type { ListenAddress, RouteContract } from '@idunn/config';
 import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ListenAddress, RouteContract } from '@idunn/release';
 import { placesOf, readPair, type Snapshot } from '@idunn/router';
 import { nobodyListens } from '../proxies/listening.ts';
 

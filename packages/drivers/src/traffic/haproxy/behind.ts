@@ -1,6 +1,6 @@
 import type { RoutePort, Staged } from '@idunn/authority';
+import type { ListenAddress, RouteContract } from '@idunn/config';
 import { absent, digestJson, type Outcome, ok, seen, unknown } from '@idunn/kernel';
-import type { ListenAddress, RouteContract } from '@idunn/release';
 import { nameToAsk, type Snapshot } from '@idunn/router';
 import type { ProxyDriver, RegionFront } from '../proxies/port.ts';
 import type { HaproxyDriver } from './driver.ts';

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateState } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { readPair } from '@idunn/router';
 import type { Master } from './master.ts';
 import { type HaproxyContext, linkOf } from './names.ts';

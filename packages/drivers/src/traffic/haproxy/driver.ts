@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { RoutePort, Staged } from '@idunn/authority';
+import type { HaproxySettings } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
-import type { HaproxySettings } from '@idunn/release';
 import type { RouteRecord, Snapshot } from '@idunn/router';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {

@@ -1,4 +1,4 @@
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { addressText, placesOf, type RouteAddress } from '@idunn/router';
 import { backendOf, type HaproxyContext, linkOf, stemOf } from './names.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { RouteMember } from '@idunn/authority';
-import type { HaproxySettings, RouteTls } from '@idunn/release';
+import type { HaproxySettings, RouteTls } from '@idunn/config';
 
 /** One fleet's part of a HAProxy. Several fleets may share one HAProxy. */
 export interface HaproxyContext extends HaproxySettings {

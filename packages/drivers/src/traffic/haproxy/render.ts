@@ -1,5 +1,5 @@
 import type { RouteMember } from '@idunn/authority';
-import { longestHoldMs, type RouteContract } from '@idunn/release';
+import { longestHoldMs, type RouteContract } from '@idunn/config';
 import { addressText, OBSERVE_HEADER, type Snapshot } from '@idunn/router';
 import { frontends, ownAnswers, under } from './frontends.ts';
 import {

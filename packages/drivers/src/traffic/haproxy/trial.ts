@@ -1,7 +1,7 @@
 import { constants, existsSync } from 'node:fs';
 import { access, readFile, realpath } from 'node:fs/promises';
+import type { HaproxySettings } from '@idunn/config';
 import type { Timers } from '@idunn/kernel';
-import type { HaproxySettings } from '@idunn/release';
 import type { DriverTrial } from '../../system/trial.ts';
 import { runProxy } from '../proxies/program.ts';
 import { Master } from './master.ts';

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { CertificateState, RouteState, Staged } from '@idunn/authority';
+import type { ListenAddress, NginxSettings } from '@idunn/config';
 import {
   absent,
   type Evidence,
@@ -12,7 +13,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
-import { type ListenAddress, type NginxSettings, syncPath, writeDurably } from '@idunn/release';
+import { syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
 import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { NGINX_HTTP, nginxCapabilities } from '../proxies/capabilities.ts';

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
+import type { RouteContract } from '@idunn/config';
 import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { type RouteContract, writeDurably } from '@idunn/release';
+import { writeDurably } from '@idunn/release';
 import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import { isAsWritten } from '../proxies/heading.ts';
 import { runProxy } from '../proxies/program.ts';

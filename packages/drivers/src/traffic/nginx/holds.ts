@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
+import type { RouteContract } from '@idunn/config';
 import { type Clock, pause, type Timers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 import { TURNED_AWAY } from './locations.ts';
 import type { NginxPlaces } from './places.ts';
 

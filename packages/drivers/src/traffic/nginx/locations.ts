@@ -1,4 +1,4 @@
-import { longestHoldMs, type RouteContract } from '@idunn/release';
+import { longestHoldMs, type RouteContract } from '@idunn/config';
 import { OBSERVE_HEADER } from '@idunn/router';
 import type { NginxPlaces } from './places.ts';
 import { block, pattern, quoted, shortDigest, word } from './syntax.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { NginxSettings } from '@idunn/release';
+import type { NginxSettings } from '@idunn/config';
 
 export type NginxContext = 'http' | 'stream';
 

@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import type { NginxSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { NginxSettings } from '@idunn/release';
 import { namesIn } from '../../system/files.ts';
 import { runProxy } from '../proxies/program.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';

@@ -1,4 +1,4 @@
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { placesOf, type RouteAddress, type Snapshot } from '@idunn/router';
 import { withHeading } from '../proxies/heading.ts';
 import { locationsOf, variablesOf } from './locations.ts';

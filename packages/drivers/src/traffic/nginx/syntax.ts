@@ -1,7 +1,8 @@
 // Planning refuses values that nginx's configuration cannot express. Each value is checked again here, where it enters
 // a directive.
+
+import { isNginxPath, type ListenAddress } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
-import { isNginxPath, type ListenAddress } from '@idunn/release';
 import { addressText, type Snapshot } from '@idunn/router';
 
 function checked(text: string, isSafe: boolean): string {

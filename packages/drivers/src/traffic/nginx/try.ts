@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { NginxSettings } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import type { NginxSettings } from '@idunn/release';
 import type { DriverTrial } from '../../system/trial.ts';
 import { runProxy } from '../proxies/program.ts';
 import type { NginxContext } from './places.ts';

@@ -1,5 +1,5 @@
 import type { RouteCapabilities } from '@idunn/authority';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { carrierFor } from './dispatch.ts';
 
 export const NGINX_HTTP: RouteCapabilities = {

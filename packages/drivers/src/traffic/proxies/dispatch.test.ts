@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RouteMember, ShareOrder } from '@idunn/authority';
-import type { RouteContract } from '@idunn/release';
+import type { RouteContract } from '@idunn/config';
 import { createRouteDispatch, type RouteDispatch } from './dispatch.ts';
 import type { ProxyName } from './port.ts';
 import { MEMBER, proxyInMemory } from './testing/in-memory.ts';

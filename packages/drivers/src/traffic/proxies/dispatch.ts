@@ -1,6 +1,6 @@
 import type { RouteEvent, RoutePort } from '@idunn/authority';
+import type { ProxyContract } from '@idunn/config';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProxyContract } from '@idunn/release';
 import type { ProxyDriver, ProxyName, RegionFront } from './port.ts';
 
 export type Carrier = 'router' | ProxyName;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { ListenAddress } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
-import type { ListenAddress } from '@idunn/release';
 import { reachable } from '@idunn/router';
 
 const CONNECT_MS = 2_000;

@@ -1,6 +1,6 @@
 import type { RouteCapabilities, RoutePort } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import type { Clock, Ids, Outcome, Timers } from '@idunn/kernel';
-import type { RouteContract } from '@idunn/release';
 
 export type ProxyName = 'haproxy' | 'nginx';
 

@@ -2,8 +2,9 @@
 // pure functions, so a driver can validate the rendered configuration before it writes the records.
 import { dirname } from 'node:path';
 import type { CertificateState, RouteState, Staged } from '@idunn/authority';
+import type { RouteContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type RouteContract, writeDurably } from '@idunn/release';
+import { writeDurably } from '@idunn/release';
 import {
   decidePublish,
   decideStage,

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
+import type { Bar, ListenAddress } from '@idunn/config';
 import { type HeldSocket, isStillHeld, listeningOn, socketAmong } from '@idunn/kernel/ownership';
-import type { Bar, ListenAddress } from '@idunn/release';
 
 /** By default, the kernel requires a privilege for lower ports. */
 const PRIVILEGED_BELOW = 1_024;

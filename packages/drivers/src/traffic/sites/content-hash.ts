@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { ArtifactFile } from '@idunn/release';
+import type { ArtifactFile } from '@idunn/config';
 import type { IHasher } from 'hash-wasm';
 import { isHashedByName, mayBeHashed } from './hashed.ts';
 import type { SiteManifest } from './layout.ts';

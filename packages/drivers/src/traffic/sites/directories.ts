@@ -1,20 +1,10 @@
 import { constants, lstatSync } from 'node:fs';
 import { chmod, link, mkdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ArtifactFile, SealedArtifact, StaticPlan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
-import {
-  type ArtifactFile,
-  atOnce,
-  copyOne,
-  type DigestMemo,
-  FILES_AT_ONCE,
-  removeOwnTree,
-  type SealedArtifact,
-  type StaticPlan,
-  syncPath,
-  writeSmall,
-} from '@idunn/release';
+import { atOnce, copyOne, type DigestMemo, FILES_AT_ONCE, removeOwnTree, syncPath, writeSmall } from '@idunn/release';
 import { DRAFT } from '../../system/files.ts';
 import { hashedByContent } from './content-hash.ts';
 import { MANIFEST, type SiteManifest } from './layout.ts';

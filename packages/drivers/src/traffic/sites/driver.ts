@@ -1,6 +1,7 @@
 import { readFile, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { SitePort, SiteRelease } from '@idunn/authority';
+import type { SealedArtifact, StaticPlan } from '@idunn/config';
 import {
   absent,
   type Clock,
@@ -20,8 +21,6 @@ import {
   type DigestMemo,
   readReleaseRecord,
   releaseDirectory,
-  type SealedArtifact,
-  type StaticPlan,
   syncPath,
   withAllFiles,
 } from '@idunn/release';

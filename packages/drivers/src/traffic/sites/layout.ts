@@ -1,7 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { SiteHeaders } from '@idunn/config';
 import { type Digest, isErrno } from '@idunn/kernel';
-import type { SiteHeaders } from '@idunn/release';
 
 /**
  * Idunn's two files in a release directory, beside the artifact. The driver writes them, and the file server reads

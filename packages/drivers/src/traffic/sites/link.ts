@@ -1,9 +1,10 @@
 import { lstatSync } from 'node:fs';
 import { rename, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { StaticPlan } from '@idunn/config';
 import { type Digest, digestBytes, messageOf, type Outcome, ok, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
-import { type StaticPlan, syncPath, writeDurably } from '@idunn/release';
+import { syncPath, writeDurably } from '@idunn/release';
 import { DRAFT, unlinkIfThere } from '../../system/files.ts';
 import { isHashedByName, mayBeHashed } from './hashed.ts';
 import { type EarlierAssets, FLIP, type Flip, linkedBy, readFlip, readManifest, type SiteManifest } from './layout.ts';

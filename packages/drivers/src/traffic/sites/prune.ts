@@ -1,6 +1,7 @@
 import { readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { removeOwnTree, type StaticPlan } from '@idunn/release';
+import type { StaticPlan } from '@idunn/config';
+import { removeOwnTree } from '@idunn/release';
 import { isDirectory, namesIn } from '../../system/files.ts';
 import { draftOf } from './directories.ts';
 import { type EarlierAssets, MANIFEST, readFlip } from './layout.ts';

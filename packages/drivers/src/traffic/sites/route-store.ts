@@ -1,5 +1,6 @@
+import type { RouteContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
-import { type RouteContract, writeDurably } from '@idunn/release';
+import { writeDurably } from '@idunn/release';
 import { readOwnIfThere } from '../../system/files.ts';
 
 /** A site whose route should serve from its link. */

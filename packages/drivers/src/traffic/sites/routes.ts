@@ -1,4 +1,5 @@
 import type { RouteMember, RouteObservation, RoutePort } from '@idunn/authority';
+import type { RouteContract, StaticPlan } from '@idunn/config';
 import {
   absent,
   digestJson,
@@ -12,7 +13,6 @@ import {
   type Timers,
   Turns,
 } from '@idunn/kernel';
-import type { RouteContract, StaticPlan } from '@idunn/release';
 import type { FileServer } from './file-server.ts';
 import { isFileServer, OBSERVATION } from './protocol.ts';
 import { type RoutedSite, SiteRouteStore } from './route-store.ts';

@@ -1,4 +1,4 @@
-import type { SiteHeaders } from '@idunn/release';
+import type { SiteHeaders } from '@idunn/config';
 
 /** pnpm and Bun keep packages here, and Expo exports a package's fonts and images under that path. */
 const PACKAGE_STORES: ReadonlySet<string> = new Set(['.pnpm', '.bun']);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ArtifactFile, StaticPlan } from '@idunn/release';
+import type { ArtifactFile, StaticPlan } from '@idunn/config';
 import { hiddenAt, matcherOf } from './rules.ts';
 
 const NAMED_LIMIT = 10;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { StateStore } from '@idunn/config';
 import { digestBytes, ok, type Refusal, systemClock, systemTimers } from '@idunn/kernel';
 import { until } from '@idunn/kernel/testing';
 import type { BlobBucket, Mark } from '@idunn/region';
-import type { StateStore } from '@idunn/release';
 import { createFileCopies } from '../../file-copies/index.ts';
 import { createCopies } from '../copies.ts';
 import type { CopiesDriver, CopiesOptions } from '../options.ts';

@@ -1,4 +1,4 @@
-import type { Plan, PlannedMigration } from '@idunn/release';
+import type { Plan, PlannedMigration } from '@idunn/config';
 import { planFor, type TargetShape } from '../../world/sources.ts';
 
 /** One commit of a service whose state goes through three schemas. */

@@ -7,8 +7,8 @@ import {
   type RestorePort,
   type TargetRecord,
 } from '@idunn/authority';
+import type { Plan, PlannedMigration } from '@idunn/config';
 import { absent, ok, refusal, refused, seen } from '@idunn/kernel';
-import type { Plan, PlannedMigration } from '@idunn/release';
 import { sealedFor } from '../../world/sources.ts';
 import type { World } from '../../world/world.ts';
 import type { SchemaBuild } from './builds.ts';

@@ -7,8 +7,9 @@ import {
   type HomeStanding,
   RECORD_KINDS,
 } from '@idunn/authority';
+import type { AnyPlan, StaticPlan } from '@idunn/config';
 import { digestJson, ok, StoreFault } from '@idunn/kernel';
-import { type AnyPlan, type ReleasePort, type StaticPlan } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { fakeStore } from '../../fake-store.ts';
 import { RAVEN, RavenNetwork } from '../../machines/testing/link.ts';
 import { behindNetwork } from '../../machines/testing/raven.ts';

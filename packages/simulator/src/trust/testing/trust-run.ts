@@ -1,6 +1,6 @@
 import type { EnginePorts, TransactionRecord } from '@idunn/authority';
+import type { NamedPolicy, RolloutPolicy } from '@idunn/config';
 import { type Evidence, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import type { NamedPolicy, RolloutPolicy } from '@idunn/release';
 import type { Scenario } from '../../scenario.ts';
 import { type Broken, type Report, Simulation } from '../../simulation.ts';
 import { commitOf, digestOf, refOf } from '../../world/sources.ts';

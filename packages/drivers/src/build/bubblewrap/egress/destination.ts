@@ -1,4 +1,4 @@
-import type { NetworkProfile } from '@idunn/release';
+import type { NetworkProfile } from '@idunn/config';
 
 export interface Destination {
   readonly host: string;

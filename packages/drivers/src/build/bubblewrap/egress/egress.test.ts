@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import type { NetworkProfile } from '@idunn/release';
+import type { NetworkProfile } from '@idunn/config';
 import { CERTIFICATE, openRegistry } from '../testing/registry.ts';
 import { sandboxBench } from '../testing/sandbox.ts';
 import { connectDestination, isAdmitted, requestDestination } from './destination.ts';

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import type { NetworkProfile } from '@idunn/release';
+import type { NetworkProfile } from '@idunn/config';
 import type { Shown } from '../../../system/sandbox/mounts.ts';
 import { PLACES } from '../../../system/sandbox/places.ts';
 

@@ -1,5 +1,6 @@
 import type { LookupFunction } from 'node:net';
-import { type NetworkProfile, PUBLIC_PORTS, pinnedTo, type Resolver, reachOf } from '@idunn/release';
+import type { NetworkProfile } from '@idunn/config';
+import { PUBLIC_PORTS, pinnedTo, type Resolver, reachOf } from '@idunn/release';
 import { type Destination, isAdmitted } from './destination.ts';
 
 /** How the proxy connects: to the judged addresses, or through the operator's proxy. */

@@ -7,7 +7,8 @@ import {
 } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type NetworkProfile, type Resolver, SYSTEM_RESOLVER } from '@idunn/release';
+import type { NetworkProfile } from '@idunn/config';
+import { type Resolver, SYSTEM_RESOLVER } from '@idunn/release';
 import { connectDestination, type Destination, isAdmitted, placeOf, requestDestination } from './destination.ts';
 import { type EgressWay, previewWay } from './preview.ts';
 import { forgetSocket, listenIn } from './socket.ts';

@@ -1,7 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { BubblewrapGrant, PlannedStep } from '@idunn/config';
 import { type Outcome, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { type BubblewrapGrant, type PlannedStep, type RunReport, stagePaths } from '@idunn/release';
+import { type RunReport, stagePaths } from '@idunn/release';
 import { temporary } from '../../git/testing/repository.ts';
 import { type BubblewrapRunnerOptions, createBubblewrapRunner } from '../runner.ts';
 

@@ -1,5 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Fleet } from '@idunn/config';
 import {
   type Outcome,
   publicKeyOf,
@@ -13,7 +14,6 @@ import {
   type AuthorizationStore,
   createBuildShelf,
   createLocalReleaseService,
-  type Fleet,
   type InstalledTarget,
   type LocalReleaseOptions,
   loadFleet,

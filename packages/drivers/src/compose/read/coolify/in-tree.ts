@@ -1,8 +1,8 @@
 // Finds a template in a project's tree, and writes the files that its mounts spell out.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { ProjectFiles } from '@idunn/config';
 import { digestJson, isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProjectFiles } from '@idunn/release';
 import { keepNewest } from '../../../system/keep-newest.ts';
 import { trackedAt, trackedText } from '../tree.ts';
 import type { CoolifyTemplate } from './template.ts';

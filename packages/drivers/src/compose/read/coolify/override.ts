@@ -1,5 +1,5 @@
 // What Coolify adds to each template, as a compose file that overrides it. Pure.
-import { addressVariableOf } from '@idunn/release';
+import { addressVariableOf } from '@idunn/config';
 import { tableOf } from '../grants/findings.ts';
 import type { TemplateService } from './service.ts';
 

@@ -1,5 +1,5 @@
 // The containers for which a template asks a domain, by a key `SERVICE_URL_*` or `SERVICE_FQDN_*`. Pure.
-import { addressVariableOf } from '@idunn/release';
+import { addressVariableOf } from '@idunn/config';
 import type { TemplateService } from './service.ts';
 
 export interface TemplateSite {

@@ -4,7 +4,7 @@ import { mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { templateRequestIn } from '@idunn/release';
+import { templateRequestIn } from '@idunn/config';
 import { writeContents } from './in-tree.ts';
 import { siteName } from './sites.ts';
 import { parseTemplate } from './template.ts';

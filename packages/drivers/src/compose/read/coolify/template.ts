@@ -1,6 +1,6 @@
 // Reads compose files that were written for Coolify. The rules are those of `serviceParser` in
 // bootstrap/helpers/parsers.php of github.com/coollabsio/coolify. Pure.
-import { generatedFormOf } from '@idunn/release';
+import { generatedFormOf } from '@idunn/config';
 import { parseDocument, visit } from 'yaml';
 import { tableOf } from '../grants/findings.ts';
 import { impliedVariables } from './defaults.ts';

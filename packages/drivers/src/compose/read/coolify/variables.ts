@@ -1,6 +1,7 @@
 // The values of a template's variables, and those that the binding must still get. Pure.
+
+import { addressValue, type ProjectContract, type TemplateRequest } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { addressValue, type ProjectContract, type TemplateRequest } from '@idunn/release';
 import { envFileOf } from '../env-file.ts';
 import { siteName, sitesNamedBy, type TemplateSite } from './sites.ts';
 import type { CoolifyTemplate } from './template.ts';

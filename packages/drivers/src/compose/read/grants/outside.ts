@@ -1,4 +1,5 @@
-import { type ProjectGrant, serverHostOf } from '@idunn/release';
+import { serverHostOf } from '@idunn/config';
+import type { ProjectGrant } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 
 /** A staging has production's compose file and tracked env files, which may name production's hosted database. */

@@ -1,8 +1,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
+import { containerOf, hasOwnNetwork, isLoopback, type LaunchContract, type ProgramLink } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
-import { containerOf, hasOwnNetwork, isLoopback, type LaunchContract, type ProgramLink } from '@idunn/release';
 import { readOwnIfThere } from '../../../system/files.ts';
 import { freePort } from '../../../system/free-port.ts';
 import type { Forward, StartRequest } from '../../supervisor/start-request.ts';

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { ProgramLink } from '@idunn/release';
+import type { ProgramLink } from '@idunn/config';
 
 /** The outer relay's file: the address of the store's server, if it is relayed, and the links. */
 export interface Destinations extends Partial<ProgramLink['address']> {

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, request, type Server } from 'node:h
 import { connect } from 'node:net';
 import { pipeline } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
-import type { ProgramLink } from '@idunn/release';
+import type { ProgramLink } from '@idunn/config';
 
 /** A server that passes plain HTTP on to a route that expects its domain, its prefix or TLS. */
 export function throughRoute(

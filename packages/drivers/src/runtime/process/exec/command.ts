@@ -1,6 +1,6 @@
 import { basename, dirname, resolve } from 'node:path';
+import type { LaunchContract } from '@idunn/config';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LaunchContract } from '@idunn/release';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';
 import { executedWords } from '../program-file.ts';

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync, symlinkSync } from 'node
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import type { LaunchContract } from '@idunn/config';
 import { randomIds } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import type { LaunchContract } from '@idunn/release';
 import { createSqliteLease } from '../../../state/sqlite-lease/driver.ts';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import type { ExecOrders } from '../../supervisor/executing.ts';

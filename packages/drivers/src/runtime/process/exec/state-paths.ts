@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 
 /** The paths of the state: its root, and each store that a symbolic link places outside it. */
 export function statePaths(state: StateContract | null): readonly string[] {

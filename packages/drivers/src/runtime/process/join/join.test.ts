@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { createSqliteLease } from '../../../state/sqlite-lease/driver.ts';
 import type { JoinRequest } from '../../supervisor/joining.ts';
 import { createProcessDriver } from '../driver.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
+import type { ManagerContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import type { ManagerContract } from '@idunn/release';
 import { makeDirectory, makeFifo, placePrivate } from '../../../system/files.ts';
 import { makeGroup } from '../../../system/linux/control-group.ts';
 import { identify } from '../../../system/linux/identity.ts';

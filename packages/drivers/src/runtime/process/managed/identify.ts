@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ManagerContract } from '@idunn/config';
 import {
   absent,
   digestJson,
@@ -12,7 +13,6 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import type { ManagerContract } from '@idunn/release';
 import { type Hierarchy, members, ownGroup } from '../../../system/linux/control-group.ts';
 import { identify, type Standpoint, vital } from '../../../system/linux/identity.ts';
 import { readArgv, readStat } from '../../../system/linux/proc.ts';

@@ -1,7 +1,7 @@
 import type { Exit, StopAnswer } from '@idunn/authority';
+import type { ManagerContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import type { ManagerContract } from '@idunn/release';
 import { makeDirectory, placePrivate } from '../../../system/files.ts';
 import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FoundProcess } from '../find.ts';

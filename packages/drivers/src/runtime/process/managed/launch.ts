@@ -1,5 +1,5 @@
+import type { ManagerContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
 import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
+import type { ManagerContract } from '@idunn/config';
 import { type Evidence, messageOf, type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
-import { type ManagerContract, writeDurably } from '@idunn/release';
+import { writeDurably } from '@idunn/release';
 import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '../../../system/files.ts';
 import type { ManagedState, Managers, ProcessManager } from '../../supervisor/manager.ts';
 

@@ -1,7 +1,8 @@
 import { findPackageJSON } from 'node:module';
 import { basename, dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type ManagerContract, type StateContract, toolsDirectory } from '@idunn/release';
+import type { ManagerContract, StateContract } from '@idunn/config';
+import { toolsDirectory } from '@idunn/release';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';

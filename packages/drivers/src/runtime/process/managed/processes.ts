@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Exit, StopAnswer } from '@idunn/authority';
+import type { ManagerContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, pause, refusal, refused, seen, Turns, unknown } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import type { ManagerContract } from '@idunn/release';
 import { populated, whenEmpty } from '../../../system/linux/control-group.ts';
 import { identify, signal, vital } from '../../../system/linux/identity.ts';
 import type { ManagedProcess, ManagedStart } from '../../supervisor/manager.ts';

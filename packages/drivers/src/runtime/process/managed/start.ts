@@ -1,6 +1,6 @@
 import type { ProcessHandle } from '@idunn/authority';
+import type { ManagerContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { whenGateStateKnown } from '../gate/open-gate.ts';
 import { offerOutputFor } from '../output.ts';

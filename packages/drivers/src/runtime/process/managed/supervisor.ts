@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { Exit, ProcessHandle, StopAnswer } from '@idunn/authority';
+import type { LaunchContract, ManagerContract } from '@idunn/config';
 import { absent, type Digest, type Evidence, type Outcome, ok, seen, unknown } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
-import type { LaunchContract, ManagerContract } from '@idunn/release';
 import type { Joining } from '../../supervisor/joining.ts';
 import type { Managers } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';

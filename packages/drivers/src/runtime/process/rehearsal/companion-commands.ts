@@ -1,5 +1,5 @@
+import { companionLaunch } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { companionLaunch } from '@idunn/release';
 import { type LaunchInput, launchWords } from '../../activations/launch-command.ts';
 import { executedWords } from '../program-file.ts';
 import type { RehearsalOrders } from './result.ts';

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
+import { namesPath, wayToState } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { namesPath, wayToState } from '@idunn/release';
 import type { SecretValue } from '../../../system/secrets/records.ts';
 import { unavailable } from '../writable/namespace.ts';
 

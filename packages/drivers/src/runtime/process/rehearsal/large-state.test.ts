@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import type { RehearsalRequest } from '@idunn/authority';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { codeOf } from '../testing/bench.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';

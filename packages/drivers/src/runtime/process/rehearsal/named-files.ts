@@ -1,6 +1,6 @@
 import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { namesOf, TEMPORARY } from '../../../system/sandbox/own-files.ts';
 import { isBelow } from '../../../system/sandbox/view.ts';
 import { lacks, MAY } from '../../../system/user/modes.ts';

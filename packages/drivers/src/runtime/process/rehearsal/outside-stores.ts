@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
+import { containerOf, type LaunchContract, type StateContract } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
-import { containerOf, type LaunchContract, type StateContract } from '@idunn/release';
 
 /** A program's directories, as it sees them. */
 export interface ProgramView extends Pick<LaunchRequest, 'launch' | 'state'> {

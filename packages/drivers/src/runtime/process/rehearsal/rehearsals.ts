@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
+import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
-import { longestSettleMs, type ManagerContract, type ReleaseProgress } from '@idunn/release';
+import type { ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, orWithoutOverlays } from '../../../state/trial/fallback.ts';
 import { onTrialCopy } from '../../../state/trial/trial-copy.ts';
 import { readOwnIfThere } from '../../../system/files.ts';

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import type { RehearsalRequest } from '@idunn/authority';
+import type { LaunchContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { hostInterpreters, type LaunchContract, writeDurably } from '@idunn/release';
+import { hostInterpreters, writeDurably } from '@idunn/release';
 import { type OverlaidCopy, withOverlays } from '../../../state/trial/overlays.ts';
 import { makeDirectory, placePrivate } from '../../../system/files.ts';
 import { openFilesWords } from '../../../system/linux/limits.ts';

@@ -1,8 +1,8 @@
 // P5: in a rehearsal, a link leads to an empty Redis, to the store's temporary server, or to a socket that hangs up.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { hasOwnNetwork } from '@idunn/config';
 import { parseServer, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
-import { hasOwnNetwork } from '@idunn/release';
 import { unlinkIfThere } from '../../../system/files.ts';
 import { freePort } from '../../../system/free-port.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';

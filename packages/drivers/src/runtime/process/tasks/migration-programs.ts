@@ -1,10 +1,11 @@
 import { appendFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateChange } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { Plan, ReleasePort } from '@idunn/release';
+import type { ReleasePort } from '@idunn/release';
 import { stateOf } from '../../../state/backups/restore.ts';
 import {
   commandStepOf,

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
-import { hostInterpreters, type LaunchContract, toolsDirectory } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
+import { hostInterpreters, toolsDirectory } from '@idunn/release';
 import type { OwnFiles } from '../../../system/sandbox/own-files.ts';
 
 /** What each program of a release needs in a sandbox: the release, its interpreters and the installed tools. */

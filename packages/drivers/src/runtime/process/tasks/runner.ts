@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
+import type { LaunchContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
-import type { LaunchContract } from '@idunn/release';
 import { type ConfinedBy, unmountBelow } from '../../../state/trial/overlays.ts';
 import { ownStandpoint } from '../../../system/linux/identity.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';

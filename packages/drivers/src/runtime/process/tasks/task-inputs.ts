@@ -1,7 +1,8 @@
 import type { StateChange } from '@idunn/authority';
+import type { SealedRelease } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { type SealedRelease, sealedProgram } from '@idunn/release';
+import { sealedProgram } from '@idunn/release';
 import type { LaunchInput, LaunchWords } from '../../activations/launch-command.ts';
 import type { FileDigests } from '../file-digests.ts';
 

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { withOverlays } from '../../../state/trial/overlays.ts';
 import { ifAllowed } from '../../../system/background/priority.ts';
 import { isDirectory } from '../../../system/files.ts';

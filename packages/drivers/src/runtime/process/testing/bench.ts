@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { LaunchRequest, MintRequest, ProcessHandle, WorkloadEvent } from '@idunn/authority';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import {
   type Digest,
   digestBytes,
@@ -15,7 +16,6 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import type { Activation, Expected } from '@idunn/readiness';
-import type { LaunchContract, StateContract } from '@idunn/release';
 import { findGroupRoom, parseHierarchies } from '../../../system/linux/control-group.ts';
 import { createProcessDriver, type ProcessDriver } from '../driver.ts';
 import type { ProcessDriverOptions } from '../options.ts';

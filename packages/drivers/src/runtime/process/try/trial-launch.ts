@@ -1,5 +1,6 @@
+import type { LaunchContract, LaunchProgram, Plan } from '@idunn/config';
 import { DEFAULT_HOME } from '@idunn/kernel';
-import type { LaunchContract, LaunchProgram, Plan, TryRequest } from '@idunn/release';
+import type { TryRequest } from '@idunn/release';
 import { programStepsOf } from '../../../state/migration/tasks.ts';
 import type { ExplorationOrders } from './orders.ts';
 

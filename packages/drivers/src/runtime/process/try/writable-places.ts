@@ -1,9 +1,9 @@
 import { constants, lstatSync, realpathSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readdir, readlink, stat, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import { DEFAULT_HOME } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import type { LaunchContract, StateContract } from '@idunn/release';
 import { isDirectory, makeDirectory } from '../../../system/files.ts';
 import { giveTo, letPass } from '../../../system/user/give.ts';
 import type { RunsAs } from '../../../system/user/setpriv.ts';

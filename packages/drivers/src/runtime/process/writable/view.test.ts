@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { LaunchContract } from '@idunn/release';
+import type { LaunchContract } from '@idunn/config';
 import { findBubblewrap } from '../../../system/sandbox/find.ts';
 import { createSandboxFinder } from '../../../system/sandbox/probe.ts';
 import { Bench, must, RELEASE } from '../testing/bench.ts';

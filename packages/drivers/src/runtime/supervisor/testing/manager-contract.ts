@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { LIMIT, minted, must, mustSee } from '@idunn/authority/testing';
+import type { ManagerContract } from '@idunn/config';
 import { absent, ok } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
 import { unlinkIfThere } from '../../../system/files.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import { createProcessSupervisor } from '../../process/driver.ts';

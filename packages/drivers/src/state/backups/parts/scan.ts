@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { lstatSync, readdirSync, type Stats, statfsSync } from 'node:fs';
+import type { StateContract } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory, SIDE_FILE } from '@idunn/kernel/state-files';
-import type { StateContract } from '@idunn/release';
 import { ownersInside, RANGE_IDS } from '../../../system/user/id-range.ts';
 import type { IdRange } from '../../../system/user/setpriv.ts';
 import { outermost } from '../../copy/stores.ts';

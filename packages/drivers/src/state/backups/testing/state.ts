@@ -1,4 +1,4 @@
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import type { BackupFacts } from '../manifest.ts';
 
 export const STORES = [

@@ -1,6 +1,6 @@
 import type { DatabaseAccess } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { identifier, inSession, literal } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { Session } from '../port.ts';

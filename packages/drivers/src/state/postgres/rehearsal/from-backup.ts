@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import type { LoadedDump } from '../../store/server-port.ts';
 import { identifier, inSession, orRefusal } from '../connection.ts';
 import { countRows } from '../count-rows.ts';

@@ -1,5 +1,5 @@
+import type { StateContract } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Timers } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { inSession, lacksTls } from '../connection.ts';
 import { databaseOf } from '../names.ts';
 import type { PostgresServers, Session } from '../port.ts';

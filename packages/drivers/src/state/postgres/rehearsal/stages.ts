@@ -1,5 +1,5 @@
+import type { RehearsalContract, StateContract } from '@idunn/config';
 import { messageOf, type Outcome, refusal, refused } from '@idunn/kernel';
-import type { RehearsalContract, StateContract } from '@idunn/release';
 import { onGrowingCopies } from '../../server/stages.ts';
 import { orRefusal } from '../connection.ts';
 import { type DatabaseCopy, withCopy } from './copy.ts';

@@ -1,6 +1,6 @@
 import type { UndoOutlook } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { noRoom } from '../../server/room.ts';
 import type { DatabaseFingerprint } from '../../store/fingerprint.ts';
 import { hasSqlState, identifier, inSession, orRefusal } from '../connection.ts';

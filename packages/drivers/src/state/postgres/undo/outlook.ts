@@ -1,6 +1,6 @@
 import type { UndoOutlook } from '@idunn/authority';
+import type { StateContract } from '@idunn/config';
 import { pause, type Refusal, refusal, type Timers } from '@idunn/kernel';
-import type { StateContract } from '@idunn/release';
 import { noRoom } from '../../server/room.ts';
 import { identifier } from '../connection.ts';
 import { databaseOf } from '../names.ts';

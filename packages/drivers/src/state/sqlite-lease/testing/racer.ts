@@ -1,4 +1,4 @@
-import type { StateContract } from '@idunn/release';
+import type { StateContract } from '@idunn/config';
 import { createSqliteLease } from '../driver.ts';
 
 /** A daemon that takes the row to the next epoch in its own name, so often, and says each answer. */

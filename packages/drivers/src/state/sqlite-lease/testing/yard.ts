@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { SwapRequest } from '@idunn/authority';
+import type { StateContract, StateStore } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import type { StateContract, StateStore } from '@idunn/release';
 import { createSqliteLease, type SqliteLease } from '../driver.ts';
 
 /** A state root of its own, a lease driver, and real programs that write. */

@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import type { AcmeAuthority } from '@idunn/config';
 import { type Clock, messageOf, NETWORK_VARIABLES } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type AcmeAuthority, openMirrors } from '@idunn/release';
+import { openMirrors } from '@idunn/release';
 import { makeDirectory, namesIn, readIfThere } from '../../../system/files.ts';
 import { OrderError } from '../problems.ts';
 import { AcmeStore, certificateIn, certificateText } from '../store.ts';

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { SiteHeaders } from '@idunn/config';
 import { type Digest, isErrno } from '@idunn/kernel';
-import type { SiteHeaders } from '@idunn/release';
 import { isHashedByName } from '../hashed.ts';
 import { FLIP, type Flip, linkedBy, readFlip, readManifest, type SealedFiles, type SiteManifest } from '../layout.ts';
 import { matcherOf } from '../rules.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
-import type { LaunchContract, StateContract } from '@idunn/release';
+import type { LaunchContract, StateContract } from '@idunn/config';
 import { createSqliteLease } from '../../../../state/sqlite-lease/driver.ts';
 import { ownStandpoint } from '../../../../system/linux/identity.ts';
 import { leaseFileOf } from '../../../../system/user/lease-carriers.ts';

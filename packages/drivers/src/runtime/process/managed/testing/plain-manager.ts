@@ -4,8 +4,8 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import type { ManagerContract } from '@idunn/config';
 import { absent, ok, systemTimers, unknown } from '@idunn/kernel';
-import type { ManagerContract } from '@idunn/release';
 import {
   bornInside,
   findGroupRoom,

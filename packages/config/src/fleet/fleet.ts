@@ -1,0 +1,297 @@
+import { resolve } from 'node:path';
+import { isClusterBinding, machineOfFiles, placedIn } from '../binding/in-cluster.ts';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault, ConfigLocation } from '../document/fault.ts';
+import { OWN_NODE } from '../model/graph.ts';
+import { withServerLogins } from '../servers/logins.ts';
+import type { Checkers } from './checkers.ts';
+import { type ClusterSettings, clustersOf } from './clusters.ts';
+import type { Directories } from './directories.ts';
+import type { HaproxySettings } from './haproxy.ts';
+import type { MachinesSettings } from './machines.ts';
+import type { NginxSettings } from './nginx.ts';
+import type { NomadSettings } from './nomad.ts';
+import { type OffsiteSettings, offsiteSettings } from './offsite.ts';
+import type { PageSettings } from './page.ts';
+import type { FleetDocument } from './parse.ts';
+import { type RegionSettings, regionSettings } from './region.ts';
+import type { RegistrySettings } from './registry.ts';
+import type { NotifierFile } from './schema.ts';
+import type { TelemetrySettings } from './telemetry.ts';
+import type { TenantSocket } from './tenants.ts';
+
+/** The certificate authority of a fleet. The fleet's operator has agreed to its terms. */
+export interface AcmeAuthority {
+  readonly directory: string;
+  readonly contact: string | null;
+  readonly caFile: string | null;
+}
+
+/** A fleet as the daemon uses it: every directory resolved, every binding valid. */
+export interface Fleet {
+  readonly id: string;
+  /** The fleet directory, absolute. */
+  readonly root: string;
+  readonly directories: Directories;
+  /** Endpoint ports for bindings that name none. */
+  readonly ports: { readonly from: number; readonly to: number };
+  readonly daemon: { readonly queueDepth: number; readonly parallel?: number; readonly latenessMs?: number };
+  /** The notifiers that receive incidents. */
+  readonly notify: readonly NotifierFile[];
+  readonly telemetry?: TelemetrySettings;
+  /**
+   * The account that reads repositories for a root daemon, if one is set, and the accounts whose local repositories may
+   * be read.
+   */
+  readonly source: { readonly reader: string | null; readonly originOwners: readonly string[] };
+  /** If omitted, the container engine's socket is at one of its usual paths. */
+  readonly containers?: { readonly socket: string };
+  readonly acme?: AcmeAuthority;
+  /** The operator's own lego, with further options. */
+  readonly lego?: readonly string[];
+  /** The ladder that the page shows. The paths are absolute. */
+  readonly ladder?: { readonly file: string; readonly places: string | null };
+  readonly checkers?: Checkers;
+  readonly haproxy?: HaproxySettings;
+  readonly registry?: RegistrySettings;
+  /** Omitted if the machine is not in a region. */
+  readonly region?: RegionSettings;
+  /** If omitted, backups stay on this machine. */
+  readonly offsite?: OffsiteSettings;
+  /** If omitted, the default paths apply. */
+  readonly nginx?: NginxSettings;
+  /** Profile name to its targets. An app with parts is a profile too, unless the fleet file has one of its name. */
+  readonly profiles: Readonly<Record<string, readonly string[]>>;
+  /** By app, the bindings that are `part_of` it. Omitted if there are none. */
+  readonly parts?: ReadonlyMap<string, readonly Binding[]>;
+  readonly nomad?: NomadSettings;
+  /** If omitted, the daemon listens on no TCP port. */
+  readonly page?: PageSettings;
+  /** If omitted, only the operator has a socket. */
+  readonly sockets?: readonly TenantSocket[];
+  /** If omitted, no agent can attach. */
+  readonly machines?: MachinesSettings;
+  /** The Kubernetes clusters, by the name that a binding's `node` gives. */
+  readonly clusters?: ReadonlyMap<string, ClusterSettings>;
+  /** Set when planning for a remote machine. `root` and `directories` do not exist on that machine. */
+  readonly isElsewhere?: true;
+  /** By target. */
+  readonly bindings: ReadonlyMap<string, BindingDocument>;
+}
+
+/**
+ * Assembles the fleet from its files, and also returns the faults between files. Whatever a fault concerns is omitted
+ * from the fleet. `unread` lists the invalid binding files, without extension. Their targets are unknown, not absent
+ * (I10).
+ */
+export function assembleFleet(
+  root: string,
+  { fleet, document }: FleetDocument,
+  directories: Directories,
+  bindings: readonly BindingDocument[],
+  unread: readonly string[],
+): { readonly fleet: Fleet; readonly faults: readonly ConfigFault[] } {
+  const clusters = fleet.cluster && clustersOf(root, fleet.cluster);
+  const { byTarget, faults } = bindTogether(bindings.map((bound) => placedIn(clusters, bound)));
+  const profiles = Object.fromEntries(
+    Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
+  );
+  const declared = new Set([...bindings.map((binding) => binding.binding.target), ...unread]);
+  for (const [name, targets] of Object.entries(profiles)) {
+    const inTable = !Array.isArray(fleet.profiles[name]);
+    targets.forEach((target, index) => {
+      if (declared.has(target)) return;
+      const path = inTable ? ['profiles', name, 'targets', index] : ['profiles', name, index];
+      faults.push(
+        faultAt(document, path, 'undefined-reference', `no binding of the fleet has the service "${target}"`),
+      );
+    });
+  }
+  const parts = partsByApp(byTarget);
+  for (const [app, own] of parts) {
+    if (!Object.hasOwn(profiles, app)) profiles[app] = [app, ...own.map(({ target }) => target)];
+  }
+  const { id, ports, daemon, notify, source, acme, region, ladder } = fleet;
+  const places = ladder?.places === undefined ? null : resolve(root, ladder.places);
+  return {
+    fleet: {
+      id,
+      root,
+      directories,
+      ports,
+      daemon: {
+        queueDepth: daemon.queue_depth,
+        ...(daemon.parallel === undefined ? {} : { parallel: daemon.parallel }),
+        ...(daemon.lateness_ms === undefined ? {} : { latenessMs: daemon.lateness_ms }),
+      },
+      notify,
+      ...(fleet.telemetry === undefined ? {} : { telemetry: fleet.telemetry }),
+      source: { reader: source.reader ?? null, originOwners: source.origin_owners },
+      ...(fleet.containers === undefined ? {} : { containers: fleet.containers }),
+      ...(acme === undefined
+        ? {}
+        : { acme: { directory: acme.directory, contact: acme.contact ?? null, caFile: acme.ca_file ?? null } }),
+      ...(acme?.lego === undefined ? {} : { lego: acme.lego }),
+      ...(ladder === undefined ? {} : { ladder: { file: resolve(root, ladder.file), places } }),
+      ...(fleet.checker === undefined ? {} : { checkers: fleet.checker }),
+      ...(fleet.haproxy === undefined ? {} : { haproxy: fleet.haproxy }),
+      ...(region === undefined ? {} : { region: regionSettings(region) }),
+      ...(fleet.offsite === undefined ? {} : { offsite: offsiteSettings(fleet.offsite) }),
+      ...(fleet.registry === undefined ? {} : { registry: fleet.registry }),
+      ...(fleet.nginx === undefined ? {} : { nginx: fleet.nginx }),
+      ...(fleet.page === undefined ? {} : { page: fleet.page }),
+      ...(fleet.socket === undefined ? {} : { sockets: fleet.socket }),
+      ...(fleet.machines === undefined ? {} : { machines: fleet.machines }),
+      ...(clusters && { clusters }),
+      profiles,
+      ...(parts.size > 0 && { parts }),
+      bindings: withServerLogins(byTarget),
+      ...(fleet.nomad === undefined ? {} : { nomad: fleet.nomad }),
+    },
+    faults,
+  };
+}
+
+/** The fleet with some bindings replaced. In a conflict, these are the faulty ones. */
+export function fleetWith(fleet: Fleet, edited: readonly BindingDocument[]): { fleet: Fleet; faults: ConfigFault[] } {
+  const replaced = new Set(edited.map(({ binding }) => binding.target));
+  const others = [...fleet.bindings.values()].filter(({ binding }) => !replaced.has(binding.target));
+  const { byTarget, faults } = bindTogether([...others, ...edited]);
+  return { fleet: { ...fleet, parts: partsByApp(byTarget), bindings: withServerLogins(byTarget) }, faults };
+}
+
+/** Parts have no parts. One whose app has no valid binding is an ordinary service, which outlives that app. */
+function partsByApp(bound: ReadonlyMap<string, BindingDocument>): ReadonlyMap<string, readonly Binding[]> {
+  const isApp = (name = ''): boolean => bound.has(name) && bound.get(name)?.binding.part_of === undefined;
+  const parts = [...bound.values()].map(({ binding }) => binding).filter(({ part_of: app }) => isApp(app));
+  return Map.groupBy(parts, ({ part_of: app = '' }) => app);
+}
+
+/**
+ * The fleet with only one machine's bindings. Paths, ports and users can conflict only within a machine. The paths in
+ * a cluster's bindings are those of the daemon's machine.
+ */
+export function fleetOn(fleet: Fleet, node: string): Fleet {
+  const machine = fleet.clusters?.has(node) === true ? OWN_NODE : node;
+  const isThere = ({ binding }: BindingDocument): boolean => machineOfFiles(binding) === machine;
+  if ([...fleet.bindings.values()].every(isThere)) return fleet;
+  return { ...fleet, bindings: new Map([...fleet.bindings].filter(([, bound]) => isThere(bound))) };
+}
+
+/** The daemon's directories on the machine being planned for, by name. An agent protects its own directories. */
+export const ownDirectories = ({ directories, root, isElsewhere }: Fleet): readonly (readonly [string, string])[] =>
+  isElsewhere === true ? [] : [...Object.entries(directories), ['fleet', root]];
+
+/** Indexes the bindings by target. A binding that conflicts with an earlier one is omitted, with a fault. */
+export function bindTogether(bindings: readonly BindingDocument[]): {
+  readonly byTarget: ReadonlyMap<string, BindingDocument>;
+  readonly faults: ConfigFault[];
+} {
+  const faults: ConfigFault[] = [];
+  const byTarget = new Map<string, BindingDocument>();
+  // Finding a location parses its file again, so it is done only for a fault.
+  const places = new Map<string, () => ConfigLocation>();
+  const kinds = new Map<string, { readonly kind: string; readonly place: () => ConfigLocation }>();
+  const claim = (binding: BindingDocument, path: readonly string[], key: string, message: string): boolean => {
+    const earlier = places.get(key);
+    if (earlier === undefined) {
+      places.set(key, () => binding.document.place(path));
+      return true;
+    }
+    faults.push(faultAt(binding.document, path, 'duplicate-name', message, earlier()));
+    return false;
+  };
+  // In a conflict the later binding is the faulty one, and a preview must never make another service's faulty.
+  const isPreview = ({ binding }: BindingDocument): number => Number(binding.preview_of !== undefined);
+  for (const binding of [...bindings].toSorted((one, other) => isPreview(one) - isPreview(other))) {
+    const { target, node } = binding.binding;
+    if (!claim(binding, ['target'], `target ${target}`, `service "${target}" is bound twice`)) continue;
+    const name = routeName(binding);
+    const named =
+      name === null ||
+      claim(binding, ['route', 'name'], `route ${name}`, `route "${name}" is bound twice in the fleet`);
+    const free = placesOf(binding.binding).every(({ path, key, kind, message }) => {
+      const address = `${node} ${key.address}`;
+      const sharing = kinds.get(address);
+      if (sharing !== undefined && sharing.kind !== kind) {
+        const shared = `${key.address} is for ${sharing.kind} already; an address is shared by routes of one kind`;
+        faults.push(faultAt(binding.document, path, 'invalid-value', shared, sharing.place()));
+        return false;
+      }
+      kinds.set(address, sharing ?? { kind, place: () => binding.document.place(path) });
+      return key.name === null || claim(binding, path, `listen ${address} ${key.name}`, message);
+    });
+    const disagreement = named && free ? checkSharedNames(binding, byTarget.values()) : null;
+    if (disagreement !== null) faults.push(disagreement);
+    else if (named && free) byTarget.set(target, binding);
+  }
+  return { byTarget, faults };
+}
+
+/** The TLS handshake decides whether a connection uses HTTP/2, before any path is known. */
+function checkSharedNames(
+  { binding, document }: BindingDocument,
+  others: Iterable<BindingDocument>,
+): ConfigFault | null {
+  const { route } = binding;
+  if (route?.tls === undefined) return null;
+  for (const other of others) {
+    const { route: theirs, target, node } = other.binding;
+    if (node !== binding.node) continue;
+    if (theirs?.tls === undefined || (theirs.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
+    if (theirs.listen.host !== route.listen.host || theirs.listen.port !== route.listen.port) continue;
+    const areNameless = route.names.length + theirs.names.length === 0;
+    if (!areNameless && !route.names.some((name) => theirs.names.includes(name))) continue;
+    const message = `route.tls.http2: it must be the same as that of ${target}, which shares a host name`;
+    return faultAt(document, ['route', 'tls'], 'invalid-value', message, other.document.place(['route', 'tls']));
+  }
+  return null;
+}
+
+interface Claimed {
+  readonly path: readonly string[];
+  /** `name` is the host plus path prefix. It is `''` for the catch-all route, and `null` where names do not matter. */
+  readonly key: { readonly address: string; readonly name: string | null };
+  readonly kind: string;
+  readonly message: string;
+}
+
+/** What a route claims: its names on its address, and the address that redirects to it. */
+function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
+  const { route, node } = binding;
+  if (route === undefined) return [];
+  const { listen, redirect, internal, protocol, tls } = route;
+  const hasIngress = isClusterBinding(binding) && (route.names.length > 0 || route.prefixes !== undefined);
+  const address = hasIngress ? `the ingress of ${node}` : `${listen.host}:${listen.port}`;
+  const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
+  const kind = (tls === undefined || hasIngress ? protocol : `${protocol} over TLS`) + through;
+  const names = route.names.length === 0 ? [''] : route.names;
+  const claimed: Claimed[] = names
+    .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))
+    .map((name) => ({
+      path: ['route', route.prefixes === undefined ? 'listen' : 'prefixes'],
+      key: { address, name },
+      kind,
+      message:
+        name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
+    }));
+  if (internal !== undefined) {
+    const key = { address: `${internal.host}:${internal.port}`, name: route.prefixes?.[0] ?? '' };
+    claimed.push({
+      path: ['route', 'internal'],
+      key,
+      kind: 'http',
+      message: `${key.address} is bound twice in the fleet`,
+    });
+  }
+  if (redirect === undefined) return claimed;
+  const from = { address: `${redirect.host}:${redirect.port}`, name: null };
+  return [...claimed, { path: ['route', 'redirect'], key: from, kind: `redirects${through}`, message: '' }];
+}
+
+/** The route's name, which defaults to the target's. `null` if there is no route. */
+export function routeName({ binding }: BindingDocument): string | null {
+  return binding.route === undefined ? null : (binding.route.name ?? binding.target);
+}

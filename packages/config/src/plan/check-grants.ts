@@ -1,0 +1,69 @@
+import { dirname } from 'node:path';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { Path } from '../document/path.ts';
+import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
+import type { HostFacts } from './host-facts.ts';
+import { overlap, problem } from './lineages.ts';
+import { rootPlaces } from './site-places.ts';
+
+/** I1, I11: no step may see Idunn's data or any target's state, and no workload may write to them through a mount. */
+export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  const kept: (readonly [what: string, path: string])[] = [
+    ...ownDirectories(fleet).map(
+      ([name, path]) => [`Idunn's ${name === 'fleet' ? '' : 'own '}${name} directory`, path] as const,
+    ),
+    ...[...fleet.bindings.values()].flatMap(({ binding: { target, state } }) =>
+      state === undefined ? [] : [[`the data directory of service "${target}"`, state.root] as const],
+    ),
+    ...[...fleet.bindings.values()].flatMap(({ binding: one }) =>
+      rootPlaces(fleet, one).map(({ path }) => [`a root of service "${one.target}",`, path] as const),
+    ),
+  ];
+  // I8: a workload that could write there could lift its own freeze.
+  const stewards = [...fleet.bindings.values()].flatMap(({ binding: { target, steward } }) =>
+    steward === undefined ? [] : [[`the steward’s directory of ${target}`, dirname(steward.store)] as const],
+  );
+  const check = (at: Path, source: string, isRefused: (overlap: string) => boolean, places = kept): ConfigFault[] => {
+    const own = host.mounts[source];
+    if (own?.kind !== 'seen') {
+      return [faultAt(document, at, 'host-directory-unreadable', `${source} ${problem(own, 'cannot be looked at')}`)];
+    }
+    return places.flatMap(([what, path]) => {
+      const found = overlap(own.value, host.directories[path]);
+      if (found === null || !isRefused(found)) return [];
+      return [faultAt(document, at, 'mount-refused', `${source} ${found} ${what} ${path}`)];
+    });
+  };
+  return [
+    ...Object.entries(binding.runner).flatMap(([name, { mount }]) =>
+      // A runner's mount may contain one of these directories, because the runner masks it.
+      mount.flatMap(({ source }, at) =>
+        check(['runner', name, 'mount', at, 'source'], source, (how) => how !== 'holds'),
+      ),
+    ),
+    ...binding.workload.mount.flatMap(({ source, writable }, at) =>
+      check(['workload', 'mount', at, 'source'], source, () => writable, [...kept, ...stewards]),
+    ),
+  ];
+}
+
+/** I11: a block device would expose every file on it to a step or a container. */
+export function checkDevices(
+  { binding: { runner, workload }, document }: BindingDocument,
+  host: HostFacts,
+): ConfigFault[] {
+  const check = (table: Path, devices: readonly string[]): ConfigFault[] =>
+    devices.flatMap((path, index) => {
+      const found = host.devices?.[path];
+      const isInDev = path.startsWith('/dev/');
+      if (isInDev && found?.kind === 'seen' && found.value === 'character-device') return [];
+      const message = `${path} ${isInDev ? problem(found, 'is not a character device') : 'is not in /dev'}`;
+      return [faultAt(document, [...table, 'devices', index], 'device-refused', message)];
+    });
+  return [
+    ...Object.entries(runner).flatMap(([name, { devices }]) => check(['runner', name], devices)),
+    ...(workload.driver === 'container' ? check(['workload'], workload.devices) : []),
+  ];
+}

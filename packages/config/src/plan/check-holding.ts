@@ -1,0 +1,51 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { Plan } from '../model/plan.ts';
+import { addressName, type HostFacts } from './host-facts.ts';
+
+/** Reports addresses where the router could never listen, before anything is fetched or built. */
+export function checkPorts(
+  { binding: { route, node }, document }: BindingDocument,
+  { barred = {} }: HostFacts,
+  hasAgent = false,
+): readonly ConfigFault[] {
+  return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
+    const address = route?.[field];
+    const bar = address === undefined ? null : (barred[addressName(address)] ?? null);
+    if (address === undefined || bar === null) return [];
+    if (bar.kind === 'taken') return faultAt(document, ['route', field], 'port-taken', bar.because);
+    // The message names the way out too, because a refusal with faults of several codes has only a general remedy.
+    const setting = `net.ipv4.ip_unprivileged_port_start=${address.port}`;
+    const until = hasAgent ? `root runs sysctl ${setting} on ${node}` : 'idunn setup allows it';
+    const fault = faultAt(document, ['route', field], 'port-forbidden', `${bar.because} until ${until}`);
+    const remedy =
+      `On ${node}, write ${setting} into /etc/sysctl.d/60-idunn.conf and run sudo sysctl --system. ` +
+      'Or name a port from 1024 on under [route] of the binding.';
+    return hasAgent ? { ...fault, remedy } : fault;
+  });
+}
+
+/** The host facts as they will be after the programs that hold these ports, or else any, have exited. */
+export function withPortsFreed(host: HostFacts, ports?: readonly number[]): HostFacts {
+  const isFreed = (address: string): boolean => ports?.some((port) => address.endsWith(`:${port}`)) ?? true;
+  const bars = Object.entries(host.barred ?? {}).filter(([address, bar]) => bar?.kind !== 'taken' || !isFreed(address));
+  return { ...host, barred: Object.fromEntries(bars) };
+}
+
+/**
+ * I1: if one build must stop before the next may run, Idunn must be able to prove that all of its processes have
+ * exited.
+ */
+export function checkEnd(
+  { document }: BindingDocument,
+  { launch, rollout, state }: Pick<Plan, 'launch' | 'rollout' | 'state'>,
+  { endsProvable = true }: HostFacts,
+): readonly ConfigFault[] {
+  const endsFirst = rollout.strategy === 'stop-then-start' || state?.fence === 'tree-empty';
+  if (endsProvable || launch.singleProcess || !endsFirst) return [];
+  const message =
+    'a new build waits until every process of the old one has ended, and without control groups Idunn cannot prove ' +
+    'that';
+  return [faultAt(document, ['workload', 'single_process'], 'end-not-provable', message)];
+}

@@ -1,0 +1,44 @@
+import { posix } from 'node:path';
+import { type Evidence, seen } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import { fieldName } from '../document/path.ts';
+import { type Fleet, ownDirectories } from '../fleet/fleet.ts';
+import type { HostFacts, Lineage } from './host-facts.ts';
+import { overlap, problem } from './lineages.ts';
+import { defaultPlaces, directoryOf, type OwnPlace, pairsOf } from './site-places.ts';
+
+function lineageOf(place: OwnPlace, { directories }: HostFacts): Evidence<Lineage> | undefined {
+  const found = directories[directoryOf(place)];
+  if (place.kind !== 'link' || found?.kind !== 'seen') return found;
+  return seen([`${found.value[0]}/${posix.basename(place.path)}`, ...found.value]);
+}
+
+/** Idunn deletes inside a release root and renames over the link, so nothing else may be stored in either. */
+export function checkSitePlaces(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
+  return pairsOf(fleet, binding).flatMap(({ place, against }): ConfigFault[] => {
+    const isSite = place.kind !== 'other';
+    const name = `${fieldName(place.field)} ${place.path}`;
+    const own = lineageOf(place, host);
+    if (own?.kind !== 'seen') {
+      const message = `${name} ${problem(own, 'cannot be looked at')}`;
+      return isSite ? [faultAt(document, place.field, 'host-directory-unreadable', message)] : [];
+    }
+    const faults = against.flatMap(({ place: theirs, other }) => {
+      const found = overlap(own.value, lineageOf(theirs, host));
+      const whose = other === null ? '' : ` of service "${other.binding.target}"`;
+      const message = `${name} ${found} ${fieldName(theirs.field)} ${theirs.path}${whose}`;
+      const related = (other?.document ?? document).place(theirs.field);
+      return found === null ? [] : faultAt(document, place.field, 'site-places-overlap', message, related);
+    });
+    if (!isSite || Object.values(defaultPlaces(fleet, binding)).includes(place.path)) return faults;
+    for (const [store, path] of ownDirectories(fleet)) {
+      const found = overlap(own.value, host.directories[path]);
+      if (found === null || (store === 'fleet' && found === 'is inside')) continue;
+      const message = `${name} ${found} Idunn's own ${store} directory ${path}`;
+      faults.push(faultAt(document, place.field, 'site-places-overlap', message));
+    }
+    return faults;
+  });
+}

@@ -1,0 +1,112 @@
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { Path } from '../document/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { linksOf } from './links.ts';
+
+export const externalOf = (binding: Binding, capability: string): Binding['external_capability'][number] | undefined =>
+  binding.external_capability.find(({ name }) => name === capability);
+
+/** A dependency ties its provider to a schema, and a conflict keeps a target down, so both need a grant (I11). */
+export function checkRelations({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
+  const { binding } = bound;
+  const faults: ConfigFault[] = [];
+  const not = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void =>
+    void faults.push(faultAt(document, path, code, message, bound.document.place(grant)));
+  recipe.dependency.forEach(({ kind, capability, schema, provider }, index) => {
+    const at = ['dependency', index];
+    const external = externalOf(binding, capability);
+    if (external === undefined) {
+      if (kind === 'external')
+        not(at, ['external_capability'], `the binding has no [[external_capability]] "${capability}"`);
+      else if (!binding.uses?.includes(capability)) {
+        not(at, ['uses'], `the binding does not allow the dependency: add uses = ["${capability}"] to it`);
+      }
+    } else if (provider !== undefined) {
+      not([...at, 'provider'], ['external_capability'], `the binding takes "${capability}" from outside the fleet`);
+    } else if (external.schema !== schema && !external.compatible?.includes(schema)) {
+      const message = `${recipe.target} needs ${schema}, and ${external.endpoint} is bound as ${external.schema}`;
+      not([...at, 'schema'], ['external_capability'], message, 'provider-incompatible');
+    }
+  });
+  const { after = [], before = [] } = recipe.ordering ?? {};
+  const lists = [
+    [['ordering', 'after'], after],
+    [['ordering', 'before'], before],
+    [['conflicts'], recipe.conflicts],
+  ] as const;
+  for (const [at, names] of lists) {
+    names.forEach((name, index) => {
+      if (name === recipe.target) not([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
+      else if (!binding.peers?.includes(name)) {
+        not([...at, index], ['peers'], `the binding does not let the recipe name it: add peers = ["${name}"] to it`);
+      }
+    });
+  }
+  return faults;
+}
+
+export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>
+  dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
+
+/** Whether both belong to one preview or staging, or both to none. */
+export const isSamePreview = (one: Binding, other: Binding): boolean => previewOf(one) === previewOf(other);
+
+/** Whether both are in the region, or both stay on this machine. Otherwise one could move away from the other. */
+export const isSameScope = (one: Binding, other: Binding): boolean =>
+  (one.region === undefined) === (other.region === undefined);
+
+const previewOf = ({ preview_of, staging_of, part_of: app, target }: Binding): string | null =>
+  (preview_of ?? staging_of) === undefined ? null : (app ?? target);
+
+const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
+
+/** The targets whose bindings let them provide a capability. */
+function offering({ bindings }: Fleet, capability: string): readonly string[] {
+  const known = offerings.get(bindings);
+  if (known !== undefined) return known.get(capability) ?? [];
+  const index = new Map<string, string[]>();
+  for (const [target, { binding }] of bindings) {
+    for (const name of new Set(binding.capabilities)) {
+      index.set(name, [...(index.get(name) ?? []), target]);
+    }
+  }
+  offerings.set(bindings, index);
+  return index.get(capability) ?? [];
+}
+
+/** The address at which a program on the target's own machine reaches the target. */
+export const addressOfBinding = ({ route, node, endpoint }: Binding): Declaration['address'] =>
+  reachedAt(route) ??
+  fixedAt(node, endpoint && { host: endpoint.host, fromPort: endpoint.from_port, toPort: endpoint.to_port });
+
+/** Omits dependencies that the binding satisfies from outside the fleet, because they do not affect ordering. */
+export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): Declaration {
+  const { target } = binding;
+  const open = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
+  return {
+    target,
+    capabilities: recipe.capability,
+    address: addressOfBinding(binding),
+    dependencies: [
+      ...open.map(({ kind, capability, schema, provider }) => {
+        const named = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
+        // A preview offers what its production does, and neither may take the other for its provider.
+        const candidates = named.filter((one) => {
+          const theirs = fleet.bindings.get(one)?.binding ?? binding;
+          return isSamePreview(binding, theirs) && isSameScope(binding, theirs);
+        });
+        return { kind, capability, schema, candidates };
+      }),
+      ...linksOf(binding),
+    ],
+    after: recipe.ordering?.after ?? [],
+    before: recipe.ordering?.before ?? [],
+    conflicts: recipe.conflicts,
+  };
+}

@@ -1,0 +1,98 @@
+// A preview runs code that nobody reviewed. Its plan must not lead to anything outside that preview.
+import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import { fieldName, type Path } from '../document/path.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { containerOf } from '../model/drivers.ts';
+import { OWN_NODE, reachedAt } from '../model/graph.ts';
+import type { LaunchContract, SecretGrant } from '../model/plan.ts';
+import { declarationOf, isSamePreview } from './declaration.ts';
+import type { Documents } from './dependency-slots.ts';
+import { mayBeRoot } from './managers/container.ts';
+
+/** A field, whether it leads outside, and how. */
+type Rule = readonly [path: Path, isBroken: boolean, why: string];
+
+/** Refuses what a preview's binding or recipe could reach outside the preview. */
+export function checkIsolation(fleet: Fleet, { binding: bound, recipe: asked }: Documents): readonly ConfigFault[] {
+  const [{ binding }, { recipe }] = [bound, asked];
+  if (binding.preview_of === undefined) return [];
+  const { workload, route } = binding;
+  const own = (path: Path, name: string): Rule => {
+    const theirs = fleet.bindings.get(name)?.binding;
+    return [path, theirs === undefined || !isSamePreview(binding, theirs), `${name} is not a part of this preview`];
+  };
+  const called = (path: Path, name: string): Rule[] => [
+    own(path, name),
+    [path, sharesPort(fleet, name), `other services can share the port of ${name}, so its route needs route.internal`],
+  ];
+  const ofBinding: readonly Rule[] = [
+    [['node'], binding.node !== OWN_NODE, 'a preview runs on the daemon’s own machine'],
+    [['region'], binding.region !== undefined, 'a preview stays on one machine'],
+    [['route', 'driver'], route !== undefined && route.driver !== 'router', 'a preview needs the built-in router'],
+    [['workload', 'driver'], ['systemd', 'nomad'].includes(workload.driver), 'this driver cannot isolate a preview'],
+    [['workload', 'user'], workload.user === undefined && !isStaticBinding(binding), 'a preview needs its own user'],
+    [['workload', 'mount'], workload.mount.length > 0, 'a preview gets no files of the machine'],
+    [['workload', 'devices'], workload.devices.length > 0, 'a preview gets no devices'],
+    [['workload', 'container_root'], mayBeRoot(binding), 'a preview never runs as the machine’s root'],
+    [['external_capability'], binding.external_capability.length > 0, 'a preview has no network'],
+    ...Object.entries(binding.link ?? {}).flatMap(([name, { service }]) => called(['link', name], service)),
+    ...Object.entries(binding.secret).flatMap(([name, { server }]) => (server ? called(['secret', name], server) : [])),
+  ];
+  const { dependencies, after, before, conflicts } = declarationOf(fleet, recipe, binding);
+  const ofRecipe: readonly Rule[] = [
+    ...recipe.dependency.flatMap(({ capability, provider }, index) => {
+      const { candidates = [] } = dependencies.find((one) => one.capability === capability) ?? {};
+      return (provider ? [provider] : candidates).flatMap((name) => called(['dependency', index], name));
+    }),
+    ...[...after, ...before].map((name) => own(['ordering'], name)),
+    ...conflicts.map((name) => own(['conflicts'], name)),
+  ];
+  return [...faultsOf(bound, ofBinding), ...faultsOf(asked, ofRecipe)];
+}
+
+/** A caller of a shared port chooses the service by its domain or path. */
+function sharesPort({ bindings }: Fleet, name: string): boolean {
+  const route = bindings.get(name)?.binding.route;
+  if (route === undefined) return false;
+  if (route.internal === undefined && (route.names.length > 0 || route.prefixes !== undefined)) return true;
+  const port = reachedAt(route)?.port;
+  const others = [...bindings].flatMap(([target, { binding }]) => (target === name ? [] : (binding.route ?? [])));
+  return others.some(({ listen, internal }) => listen.port === port || internal?.port === port);
+}
+
+/** A preview's binding has production's logins to the repository and the registry, which only Idunn may use. */
+export function checkSourceSecrets(bound: Documents['binding'], given: readonly SecretGrant[]): readonly ConfigFault[] {
+  const { preview_of: production, source, registry } = bound.binding;
+  if (production === undefined) return [];
+  const logins = [...[source, ...source.submodule].flatMap((one) => [one.deploy_key, one.token]), registry?.token];
+  const why = 'it opens the repository or the registry, so no program or build step of a preview may get it';
+  return faultsOf(
+    bound,
+    given.map(({ name }): Rule => [['secret', name], logins.some((one) => one?.secret === name), why]),
+  );
+}
+
+function faultsOf({ document }: Documents[keyof Documents], rules: readonly Rule[]): ConfigFault[] {
+  const remedy = 'Take it out. A preview may use only its own files and its own parts.';
+  return rules.flatMap(([path, isBroken, why]) =>
+    isBroken ? { ...faultAt(document, path, 'not-admitted', `${fieldName(path)}: ${why}`), remedy } : [],
+  );
+}
+
+/** A preview's port is on its own loopback, so the router and the probes come in by a Unix socket. */
+export function withIsolation(launch: LaunchContract, { preview_of: production, compose }: Binding): LaunchContract {
+  if (production === undefined) return launch;
+  // The router reaches a project at its container's address, over a one-way link.
+  if (compose !== undefined) return { ...launch, isolated: { relaysPort: false } };
+  const { endpoint } = launch;
+  const container = containerOf(launch);
+  return {
+    ...launch,
+    isolated: { relaysPort: endpoint !== null && endpoint.socket !== true },
+    endpoint: endpoint && { ...endpoint, host: '127.0.0.1', socket: true },
+    ...(container && { manager: { ...container, network: 'none' } }),
+  };
+}

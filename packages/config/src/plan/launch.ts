@@ -1,0 +1,169 @@
+import { givenVariables } from '../binding/environment.ts';
+import type { Binding } from '../binding/schema.ts';
+import { partsOf, type TemplatePart } from '../document/slots.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue } from '../model/plan.ts';
+import { hasSocket, IMAGE_ARTIFACT, type Recipe } from '../recipe/schema.ts';
+import { isWasmtime, PRECOMPILED } from './component.ts';
+import type { HostFacts } from './host-facts.ts';
+import { compileIdentity } from './identity.ts';
+import { compileSecrets, registryLogin, withoutSecrets } from './secrets.ts';
+import { carriesLogin } from './server-store.ts';
+import { compileWritable } from './writable.ts';
+
+/** The artifact that a sealed interpreter is installed as. */
+export const INTERPRETER_ARTIFACT = 'interpreter';
+
+/**
+ * Compiles a value from the recipe or binding for the plan. Operator slots are replaced with the operator's literal
+ * text at this point.
+ */
+export function launchValue(word: TemplatePart, binding: Binding): LaunchValue {
+  const parts = partsOf(word).map((part): LaunchPart => {
+    if (typeof part === 'string') return { literal: part };
+    const [kind, name = ''] = part.slot.split(':');
+    return kind === 'operator' ? { literal: granted(binding.operator_slot, name) } : part;
+  });
+  if (parts.every((part) => 'literal' in part)) return { literal: parts.map(({ literal }) => literal).join('') };
+  const [first] = parts;
+  return first !== undefined && parts.length === 1 ? first : { parts };
+}
+
+/** The launch contract of an admitted recipe. */
+export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, host: HostFacts): LaunchContract {
+  const { service } = recipe;
+  if (service === undefined) throw new TypeError('an unchecked recipe');
+  const { from_port: fromPort = fleet.ports.from, to_port: toPort = fleet.ports.to } = binding.endpoint ?? {};
+  const { limits } = binding;
+  const identity = compileIdentity(binding, host);
+  const variables = Object.fromEntries(
+    givenVariables(service.required_environment, binding)
+      .map((name) => [name, granted(binding.environment, name)] as const)
+      .filter(([, value]) => !carriesLogin(value)),
+  );
+  const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
+    const { becomes } = asked;
+    const turned = becomes === undefined ? null : { ...becomes, artifact: becomes.artifact ?? asked.artifact };
+    return {
+      program: compileProgram(asked, recipe, binding, host),
+      ...(turned === null ? {} : { becomes: compileProgram(turned, recipe, binding, host) }),
+      args: asked.args.map((word) => launchValue(word, binding)),
+    };
+  };
+  const jobs = (recipe.job ?? []).map((asked) => ({
+    id: asked.id,
+    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
+    schedule: { cron: asked.schedule, timeZone: asked.time_zone },
+    overlap: asked.overlap,
+    timeoutMs: asked.timeout_ms,
+  }));
+  const companions = (recipe.process ?? []).map((asked) => ({
+    name: asked.id,
+    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
+    settleMs: asked.settle_ms,
+    rehearsed: asked.rehearse,
+    onExit: binding.process?.[asked.id]?.on_exit ?? 'restart-process',
+  }));
+  const compiled = allowedCompiled(recipe, binding).map(({ artifact, path = '', argv, timeout_ms: timeoutMs }) => ({
+    artifact,
+    path,
+    args: argv.slice(1),
+    timeoutMs,
+  }));
+  return {
+    ...command(service),
+    ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint, binding) }),
+    ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
+    ...compileWritable(recipe),
+    environment: Object.fromEntries(
+      Object.entries(withoutSecrets<TemplatePart | { text: string }>(variables)).map(([name, word]) => [
+        name,
+        typeof word === 'object' && 'text' in word ? { literal: word.text } : launchValue(word, binding),
+      ]),
+    ),
+    secrets: compileSecrets(binding, variables, service.secrets),
+    endpoint:
+      service.protocol === undefined
+        ? null
+        : {
+            protocol: service.protocol === 'tcp' ? 'tcp' : 'http',
+            host: binding.endpoint?.host ?? '127.0.0.1',
+            fromPort,
+            toPort,
+            ...(hasSocket(service) ? { socket: true } : {}),
+          },
+    limits: {
+      memoryBytes: limits.memory_bytes ?? null,
+      processes: limits.processes ?? null,
+      openFiles: limits.open_files ?? null,
+      ...(limits.cpu_millis === undefined ? {} : { cpuMillis: limits.cpu_millis }),
+      logBytes: limits.log_bytes,
+      logFiles: limits.log_files,
+    },
+    ...(identity === null ? {} : { identity }),
+    singleProcess: binding.workload.single_process,
+    ...(companions.length === 0 ? {} : { companions }),
+    ...(jobs.length === 0 ? {} : { jobs }),
+    ...(compiled.length === 0 ? {} : { compiled }),
+  };
+}
+
+/**
+ * Unless the binding allows compiling, the program gets the sealed files, and its runtime compiles them at each start.
+ */
+const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
+  interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
+
+function imageProgram(
+  image: NonNullable<AskedService['image']>,
+  entrypoint?: readonly string[],
+  binding?: Binding,
+): LaunchProgram {
+  const login = binding && typeof image === 'string' ? registryLogin(binding, image) : undefined;
+  const sealed = typeof image === 'object' && 'dockerfile' in image ? { artifact: IMAGE_ARTIFACT } : image;
+  return { kind: 'image', image: sealed, ...(entrypoint === undefined ? {} : { entrypoint }), ...(login && { login }) };
+}
+
+type AskedService = NonNullable<Recipe['service']>;
+type AskedProgram = Pick<AskedService, 'artifact' | 'path' | 'interpreter' | 'interpreter_args' | 'module'> & {
+  readonly use_entrypoint?: boolean | undefined;
+};
+
+export function compileProgram(
+  { artifact, path = '', interpreter, interpreter_args: words, module, use_entrypoint }: AskedProgram,
+  recipe: Recipe,
+  binding: Binding,
+  host: HostFacts,
+): LaunchProgram {
+  const { external_input: inputs, service } = recipe;
+  // The `args` of a task are its whole command, unless it asks for the image's entrypoint before them.
+  if (service?.image !== undefined) return imageProgram(service.image, use_entrypoint ? undefined : []);
+  if (interpreter === undefined) return { kind: 'artifact', artifact, path };
+  const admitted = granted(binding.interpreter, interpreter);
+  // A recipe names this option in case the binding allows compiling. Otherwise it would run the recipe's machine code.
+  const keepsPrecompiled =
+    !isWasmtime(interpreter, admitted) ||
+    admitted.allowed_options?.includes(PRECOMPILED) === true ||
+    allowedCompiled(recipe, binding).some((one) => one.artifact === artifact && (one.path ?? '') === path);
+  const kept = words?.filter((word) => keepsPrecompiled || word !== PRECOMPILED);
+  const entry = {
+    entry: { artifact, path },
+    ...(kept === undefined ? {} : { args: kept.map((word) => launchValue(word, binding)) }),
+    ...(module === undefined ? {} : { module }),
+  };
+  if (admitted.origin === 'input') {
+    const input = inputs.find(({ id }) => id === admitted.input);
+    if (input === undefined) throw new TypeError('an unchecked interpreter');
+    return { kind: 'interpreter', origin: 'input', artifact: INTERPRETER_ARTIFACT, digest: input.sha256, ...entry };
+  }
+  const digest = admitted.path === undefined ? undefined : host.interpreters[admitted.path];
+  if (admitted.path === undefined || digest?.kind !== 'seen') throw new TypeError('an unchecked interpreter');
+  return { kind: 'interpreter', origin: 'host', path: admitted.path, digest: digest.value, ...entry };
+}
+
+/** Looks up a grant that admission has already checked. A missing one is a bug in Idunn. */
+function granted<T>(table: Readonly<Record<string, T>>, name: string): T {
+  const value = Object.hasOwn(table, name) ? table[name] : undefined;
+  if (value === undefined) throw new TypeError(`an unchecked grant: ${name}`);
+  return value;
+}

@@ -1,0 +1,124 @@
+import { parseServer, SERVERS } from '@idunn/kernel';
+import type { Binding } from '../binding/schema.ts';
+import { isStaticBinding } from '../binding/static.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { PLACES, placesOfBinding } from '../combinations/places.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { containerOf } from '../model/drivers.ts';
+import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
+import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
+import { traitsOf } from '../traits.ts';
+import { type Documents, hasSlot } from './dependency-slots.ts';
+
+/** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
+export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
+  Object.entries(link).map(([name, { service, port, wait = true }]) => ({
+    kind: wait && service !== target ? 'bootstrap' : 'optional',
+    capability: name,
+    schema: 'link',
+    candidates: [service],
+    link: { port },
+  }));
+
+/** Only the provider's binding lets another tenant's service in (I11). */
+export const admitsLink = ({ tenant, credential = [] }: Binding, from: Binding, name: string): boolean =>
+  tenant === from.tenant || credential.some((one) => one.capability === name && one.targets.includes(from.target));
+
+/** Checks the links against the other bindings. Whether their services have ever run does not matter. */
+export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Documents): readonly ConfigFault[] {
+  const { binding, document } = bound;
+  return Object.entries(binding.link ?? {}).flatMap(([name, { service, port }]) => {
+    const at = ['link', name];
+    const not = (field: string, code: ConfigFault['code'], why: string, remedy: string): ConfigFault[] => [
+      { ...faultAt(document, [...at, field], code, `link.${name}: ${why}`), remedy },
+    ];
+    const cell = refusedCell('links', placesOfBinding(binding));
+    if (cell !== null)
+      return cellFaults(cell, document, at, 'feature-not-yet-supported', `links: not with ${PLACES[cell.place]}`);
+    const theirs = service === binding.target ? binding : fleet.bindings.get(service)?.binding;
+    if (theirs === undefined) {
+      const later = binding.region ? ' If another machine runs it, its binding comes here within a minute.' : '';
+      const remedy = `Correct the name, or add the binding of ${service}.${later}`;
+      return not('service', 'provider-missing', `the fleet has no valid binding for ${service}`, remedy);
+    }
+    if (isStaticBinding(theirs)) {
+      const why = `${service} is a static site, which cannot be linked to`;
+      return not('service', 'invalid-value', why, 'Take the link out, and call it by its domain.');
+    }
+    if ((theirs.region === undefined) !== (binding.region === undefined)) {
+      const why = `only one of ${binding.target} and ${service} is in the region, and could move away from the other`;
+      return not('service', 'invalid-value', why, 'Give both bindings [region], or call it by its domain.');
+    }
+    if (theirs.region !== undefined && theirs.route === undefined && theirs !== binding) {
+      const why = `the other machines of the region reach ${service} only through a route`;
+      return not('service', 'invalid-value', why, `Add a [route] to the binding of ${service}.`);
+    }
+    if (!admitsLink(theirs, binding, name)) {
+      const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;
+      return not('service', 'not-admitted', `${service} has another tenant`, remedy);
+    }
+    if (asked.recipe.dependency.some(({ capability }) => capability === name)) {
+      return not('service', 'invalid-value', 'the recipe has a [[dependency]] of that name', 'Keep one of the two.');
+    }
+    // A program that listens on all addresses leaves its port to nobody else in its container.
+    if (binding.workload.driver !== 'container' || port !== asked.recipe.service?.port || theirs === binding) return [];
+    const other = port < 55_000 ? port + 10_000 : port - 10_000;
+    const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. Leave ${service} as is.`;
+    return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);
+  });
+}
+
+/**
+ * A dependency on loopback becomes a link where a container asks for its host, which it could not reach. The plan stays
+ * as it is where that address may already lead to the relay of the store's server (P5), or to the app itself.
+ */
+function portOf({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
+  if (link !== undefined) return link.port;
+  const { network = 'host', port } = containerOf(launch) ?? {};
+  if (!address || !isLoopback(address.host)) return undefined;
+  // Only a link leads out of a preview's network.
+  if (launch.isolated) return address.port;
+  if (['host', 'none'].includes(network)) return undefined;
+  const isAsked = hasSlot(launch, `dependency-host:${capability}`);
+  return isAsked && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
+}
+
+/** The plan with the links in its launch, and with the passwords with which a container's relay logs in. */
+export function withLinks(
+  plan: Plan,
+  fleet: Fleet,
+  credentialOf: (one: PlannedDependency) => SecretGrant | null,
+): Plan {
+  const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
+  const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
+    const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan)];
+    if (port === undefined || address === undefined) return [];
+    const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
+    const [server, http] = [
+      source?.server,
+      route && httpOf(route.internal ? { ...route, names: [], tls: undefined } : route),
+    ];
+    const kind = parseServer(server)?.kind;
+    const grant = kind !== undefined && SERVERS[kind].store === null ? credentialOf(dependency) : null;
+    if (grant !== null && hasOwnNetwork(plan.launch) && !secrets.has(grant.name)) secrets.set(grant.name, grant);
+    const name = linkNameOf(capability);
+    return [
+      { name, port, address, ...(http && { http }), ...(server && { server }), ...(grant && { secret: grant.name }) },
+    ];
+  });
+  return links.length === 0 ? plan : { ...plan, launch: { ...plan.launch, links, secrets: [...secrets.values()] } };
+}
+
+function httpOf({
+  protocol,
+  names,
+  tls,
+  prefixes,
+  strip_prefix: strips,
+}: NonNullable<Binding['route']>): ProgramLink['http'] {
+  const prefix = (strips === true && prefixes?.[0]) || '';
+  if (protocol !== 'http' || (names.length === 0 && tls === undefined && prefix === '')) return undefined;
+  return { domain: names[0]?.replace('*', 'idunn') ?? 'localhost', prefix, tls: tls !== undefined };
+}

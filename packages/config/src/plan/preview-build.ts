@@ -1,0 +1,67 @@
+import { imageName, isOfRegistries } from '@idunn/kernel/dockerfile';
+import { isFromGit } from '../binding/generated.ts';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { LaunchContract, NetworkProfile, Plan, RunnerGrant } from '../model/plan.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import { DOCKERFILE } from '../recipe/schema.ts';
+import { compileNetwork } from './runners.ts';
+
+/** Only a package tool's own variables name a mirror. Any other URL may be that of production. */
+const MIRROR =
+  /^(?:\w*(?:npm|bun|yarn)\w*_registry\w*|(?:pip|uv)_\w*index\w*|goproxy|bundle_mirror\w+|conda_\w+_alias)$/i;
+const PROXY = /^(?:https?|no)_proxy$/i;
+/** For a runner that had no limits. Bun and Yarn open about fifty connections. */
+const OPEN = { name: 'preview', connections: 256, maxBytes: 16 * 1_024 ** 3 };
+const NO_LIMITS = { memoryBytes: null, processes: null, cpuMillis: null };
+
+/** The grant as a preview gets it: in a sandbox, and with no network but the egress proxy. */
+export function confinedForPreview(grant: RunnerGrant, { network: tables, compose }: Binding): RunnerGrant {
+  const mirrors = Object.entries(grant.environment)
+    .flatMap(([name, value]) => (MIRROR.test(name) && value.match(/https?:\/\/[^\s,|]+/g)) || [])
+    .flatMap((text) => URL.parse(text) ?? [])
+    .map(({ hostname, port, protocol }) => ({
+      host: hostname,
+      port: Number(port || (protocol === 'http:' ? 80 : 443)),
+    }));
+  const hosts = Object.keys(tables).flatMap((name) => compileNetwork(name, tables).hosts);
+  const open: NetworkProfile = { ...OPEN, hosts: [...hosts, ...mirrors], preview: { isOpen: true, mirrors } };
+  if (grant.kind === 'host-native')
+    return { ...grant, kind: 'bubblewrap', mounts: [], limits: NO_LIMITS, network: open };
+  if (grant.kind === 'compose') {
+    const privateImages = compose?.grants.flatMap((one) => /^private-image:(.+)/.exec(one)?.[1] ?? []) ?? [];
+    return { ...grant, preview: { network: open, privateImages } };
+  }
+  const { network } = grant;
+  return {
+    ...grant,
+    network: network === 'host' ? open : network && { ...network, preview: { isOpen: false, mirrors } },
+  };
+}
+
+/** A project has no `[runner]`, so its own variables name the mirrors and the proxy of its preview's build. */
+export function confinedProject(runners: Plan['runners'], launch: LaunchContract, binding: Binding): Plan['runners'] {
+  const variables = Object.entries(launch.environment).flatMap(([name, value]) =>
+    'literal' in value && (MIRROR.test(name) || PROXY.test(name)) ? [[name, value.literal] as const] : [],
+  );
+  const environment = Object.fromEntries(variables);
+  return Object.fromEntries(
+    Object.entries(runners).map(([name, grant]) => [name, confinedForPreview({ ...grant, environment }, binding)]),
+  );
+}
+
+/** A domain name without a port. Any other registry is likely to be on this machine, or in its network. */
+export const isPublicRegistry = (registry: string): boolean => /^[\w.-]+\.(?!localhost$)[a-z]{2,}$/.test(registry);
+
+/** The container engine pulls a recipe's image itself, so a branch could point it at a port of the machine. */
+export function checkPreviewImage(asked: RecipeDocument, { binding }: BindingDocument): readonly ConfigFault[] {
+  const image = asked.recipe.service?.image;
+  if (binding.preview_of === undefined || typeof image !== 'string' || !isFromGit(binding.source)) return [];
+  const name = imageName(image);
+  const named = [binding.registry?.host ?? [], binding.runner[DOCKERFILE]?.registries ?? []].flat();
+  if (name && (isPublicRegistry(name.registry) || isOfRegistries(name, named))) return [];
+  const message = 'a preview pulls only from a registry with a domain name and no port, or from one in its binding';
+  return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message)];
+}

@@ -1,0 +1,74 @@
+import { canonicalJson } from '@idunn/kernel';
+import type { BindingDocument } from '../binding/parse.ts';
+import type { Binding } from '../binding/schema.ts';
+import { cellFaults, refusedCell } from '../combinations/cells.ts';
+import { placesOfBinding, placesOfPlan } from '../combinations/places.ts';
+import { faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import type { Plan } from '../model/plan.ts';
+import type { RecipeDocument } from '../recipe/parse.ts';
+import type { Recipe } from '../recipe/schema.ts';
+import { canOverlap, isServerKind, SERVER_NAMES, serverStoreOf, traitsOf } from '../traits.ts';
+
+const FIELD = ['state', 'shared_writers'] as const;
+
+/** Whether the plan lets two builds write to the stores in the root. A project has the setting in its own part. */
+export const sharesWriters = ({ state, rollout, compose }: Binding): boolean =>
+  state?.shared_writers === true && rollout.strategy !== 'stop-then-start' && compose === undefined;
+
+export function checkSharedWriters({ recipe }: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+  if (binding.state?.shared_writers !== true || recipe.state === undefined) return [];
+  const cell = refusedCell('shared-writers', placesOfBinding(binding));
+  const where = 'state.shared_writers needs a service that stays on one Linux machine';
+  if (cell !== null) return cellFaults(cell, document, FIELD, 'feature-not-yet-supported', where);
+  const why = whyNotShared(recipe, binding);
+  return why === null ? [] : [faultAt(document, FIELD, 'invalid-value', `state.shared_writers ${why}`)];
+}
+
+function whyNotShared({ state: asked, health }: Recipe, { state, workload, source }: Binding): string | null {
+  if (source.server) return 'would let two database servers write the same files: take it out';
+  if (asked?.store.every(({ kind }) => isServerKind(kind))) {
+    return 'needs a SQLite or file store in the recipe: for a database server alone, write overlap = true instead';
+  }
+  if (health?.kind === 'idunn') return 'is for an unmodified program, and this one uses the SDK: take it out';
+  if (workload.alternate_user !== undefined)
+    return 'needs one user for both versions: take workload.alternate_user out';
+  const server = serverStoreOf(state)?.kind;
+  if (server && !canOverlap(server)) return `cannot let two versions use a ${SERVER_NAMES[server]} store: take it out`;
+  if (server && state?.overlap === false) return 'contradicts overlap = false: take one of them out';
+  return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
+}
+
+/** Whether `shared_writers` is all that the service lacks for replicas and canaries. */
+export function lacksSharedWriters(plan: Plan): boolean {
+  const { isFencedByLogin, sharesFiles } = traitsOf(plan.state);
+  const hasSqlite = plan.state?.stores.some(({ kind }) => kind === 'sqlite');
+  return isFencedByLogin && !sharesFiles && !hasSqlite && writersOfFiles(plan)?.canShare === true;
+}
+
+/** What `status` says about a plan's stores in the root. Only a rehearsed program has the choice. */
+export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
+  const { state, rehearsal, rollout, transition, launch } = plan;
+  if (state === null || state.stores.length === 0 || rehearsal === null || state.project !== undefined) return null;
+  const server = serverStoreOf(state)?.kind;
+  const isRuledOut =
+    rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || (server && !canOverlap(server));
+  const canShare =
+    !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;
+  return { sharedWriters: traitsOf(state).sharesFiles, canShare };
+}
+
+/** Whether two plans are equal but for what `overlap` or `shared_writers` changes. */
+export const differsOnlyInOverlap = (plan: Plan, other: Plan): boolean =>
+  withoutOverlap(plan) === withoutOverlap(other);
+
+/** Shared files need one user, so the users may change too. */
+const withoutOverlap = (plan: Plan): string =>
+  canonicalJson({
+    ...plan,
+    source: { ...plan.source, selection: null },
+    launch: { ...plan.launch, identity: null },
+    state: [plan.state?.root ?? null, plan.state?.stateId ?? null],
+    bindingDigest: null,
+    filesFrom: null,
+  });

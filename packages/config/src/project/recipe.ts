@@ -1,0 +1,55 @@
+import { digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { stringify } from 'smol-toml';
+import type { ComposeBinding } from '../binding/compose.ts';
+import type { Binding } from '../binding/schema.ts';
+import { isFault, parseDocument } from '../document/document.ts';
+import { refusedFaults } from '../document/fault.ts';
+import { parseSections } from '../document/sections.ts';
+import { PROJECT_ARTIFACTS, PROJECT_STORE } from '../model/project.ts';
+import { withHealthPath } from '../plan/health-path.ts';
+import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
+import { type Recipe, recipeShape } from '../recipe/schema.ts';
+
+/** The website may be a whole page, which a small server is slow to make while it builds. */
+const PROBE = { timeout_ms: 10_000, freshness_ms: 90_000 };
+
+const statusesBelow = (end: number): number[] => Array.from({ length: end - 200 }, (_, index) => 200 + index);
+
+/** The recipe under which a binding is planned. A project has no recipe file, so `bytes` is empty for it. */
+export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Outcome<RecipeDocument> {
+  if (binding.compose === undefined) {
+    const parsed = parseRecipe(bytes, file);
+    return parsed.ok ? withHealthPath(parsed.value, binding) : parsed;
+  }
+  const document = parseDocument(stringify(requestsOf(binding, binding.compose)), file);
+  if (isFault(document)) return refusedFaults([document]);
+  // The limits on a recipe's lists are for what a repository asks. These lists are the operator's own.
+  const { sections, faults } = parseSections(recipeShape, document);
+  if (faults.length > 0) return refusedFaults(faults);
+  const { service, health } = sections as Recipe;
+  const { untracked, health: path } = binding.compose;
+  const secrets = [...new Set(Object.values(untracked).flatMap((one) => ('secret' in one ? one.secret : [])))];
+  const recipe: Recipe = {
+    ...(sections as Recipe),
+    service: service && { ...service, required_environment: Object.keys(binding.environment), secrets },
+    // `/` may ask for a password, or be no page.
+    health: health?.kind === 'http' ? { ...health, status: statusesBelow(path === undefined ? 500 : 400) } : health,
+  };
+  return ok({ recipe, document, digest: digestBytes(bytes) });
+}
+
+/** A route needs a website. A lone Dockerfile needs no line to name it. */
+export const hasWebsite = ({ compose, route }: Binding): boolean => (compose?.website ?? route) !== undefined;
+
+/** What every project asks of the planner. The rest of its plan comes from Compose. */
+function requestsOf(binding: Binding, { health: path = '/' }: ComposeBinding): object {
+  const { target, route } = binding;
+  const protocol = hasWebsite(binding) ? (route?.protocol ?? 'http') : undefined;
+  return {
+    schema: 'idunn.recipe/v1',
+    target,
+    service: { image: { artifact: PROJECT_ARTIFACTS.images }, protocol, routed: route !== undefined },
+    health: { kind: protocol ?? 'process', ...(protocol === 'http' && { path }), ...PROBE },
+    state: { schema: `${target}/1`, store: [PROJECT_STORE] },
+  };
+}

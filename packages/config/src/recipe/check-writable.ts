@@ -1,0 +1,54 @@
+import { type Document, faultAt } from '../document/document.ts';
+import type { ConfigFault } from '../document/fault.ts';
+import { fieldName, type Path } from '../document/path.ts';
+import type { Sections } from '../document/sections.ts';
+import { programsAsked, type RecipeShape } from './schema.ts';
+
+type Asking = Sections<RecipeShape>;
+
+interface AskedPath {
+  readonly at: Path;
+  readonly path: string;
+}
+
+/** Every scratch path and store mount, with its location in the file. */
+export const writableAsked = ({ service, state }: Pick<Asking, 'service' | 'state'>): readonly AskedPath[] => [
+  ...(service?.scratch ?? []).map((path, index) => ({ at: ['service', 'scratch', index], path })),
+  ...(state?.store ?? []).flatMap(({ mount }, index) =>
+    mount === undefined ? [] : [{ at: ['state', 'store', index, 'mount'], path: mount }],
+  ),
+];
+
+/** These paths are absolute in an image, and relative to the artifact of any other service. */
+export function checkWritable(document: Document, recipe: Asking): readonly ConfigFault[] {
+  const { service } = recipe;
+  if (service === undefined) return [];
+  const all = writableAsked(recipe);
+  return all.flatMap(({ at, path }, index) => {
+    const why = service.image === undefined ? whyUnfit(path, all.slice(0, index), recipe) : whyNotInImage(path);
+    return why === null ? [] : [faultAt(document, at, 'invalid-value', `${fieldName(at)}: ${why}`)];
+  });
+}
+
+const whyNotInImage = (path: string): string | null =>
+  path.startsWith('/') ? null : `a path in an image is absolute, such as "/app/${path}"`;
+
+function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: Asking): string | null {
+  const { service, artifact = [] } = recipe;
+  if (path.startsWith('/')) return 'only a service with an image has absolute paths; name one in the artifact';
+  if (artifact.some(({ id, kind }) => id === service?.artifact && kind === 'file')) {
+    return `the artifact "${service?.artifact}" is one file, and holds no further path`;
+  }
+  const other = earlier.find((one) => holds(one.path, path) || holds(path, one.path));
+  if (other !== undefined) return `"${path}" overlaps "${other.path}" of ${fieldName(other.at)}; keep the outer one`;
+  // I2: no program may start from a writable file.
+  const started = programsAsked(recipe)
+    .flatMap((one) => [one, { ...one.becomes, artifact: one.becomes?.artifact ?? one.artifact }])
+    .flatMap((one) => (one.artifact === service?.artifact ? (one.path ?? []) : []));
+  const sealed = [...started, service?.cwd ?? ''].find((one) => holds(path, one));
+  return sealed === undefined
+    ? null
+    : `"${path}" holds "${sealed}", which must stay as it was built; name only the directory that is written`;
+}
+
+const holds = (outer: string, inner: string): boolean => inner === outer || inner.startsWith(`${outer}/`);
