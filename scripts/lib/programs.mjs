@@ -16,7 +16,7 @@ export const PROGRAMS = [
   'drivers/build/bubblewrap/egress/forwarder',
   'drivers/state/copy/copier',
   'drivers/state/sharing/inspector',
-  'drivers/state/trial/mounter',
+  'drivers/state/copy/trial/mounter',
   'replication/database-copies/wal-reader/main',
   'replication/database-copies/inspector',
   'drivers/runtime/nomad/starter',
@@ -25,7 +25,7 @@ export const PROGRAMS = [
   'drivers/runtime/process/exec/watchdog',
   'drivers/runtime/process/gate/launcher',
   'drivers/runtime/process/gate/port-relay',
-  'drivers/runtime/process/try/explorer',
+  'drivers/runtime/rehearsal/try/explorer',
   'drivers/traffic/sites/server/main',
   'drivers/state/sqlite-lease/worker',
   'kernel/store/sqlite/thread',
@@ -38,7 +38,11 @@ export const PROGRAMS = [
  * Renamed programs, by the path at which a released daemon starts them. That daemon may still run when npm has replaced
  * its package with this one.
  */
-export const FORMER_PATHS = { 'drivers/runtime/process/exec/keeper': 'drivers/runtime/process/exec/watchdog' };
+export const FORMER_PATHS = {
+  'drivers/runtime/process/try/explorer': 'drivers/runtime/rehearsal/try/explorer',
+  'drivers/state/trial/mounter': 'drivers/state/copy/trial/mounter',
+  'drivers/runtime/process/exec/keeper': 'drivers/runtime/process/exec/watchdog',
+};
 
 /** Those that go into the agent's folder. */
 export const AGENT_PROGRAMS = [
@@ -53,7 +57,7 @@ export const AGENT_PROGRAMS = [
   'drivers/state/backups/archiver',
   'drivers/state/copy/copier',
   'drivers/state/sharing/inspector',
-  'drivers/state/trial/mounter',
+  'drivers/state/copy/trial/mounter',
   'drivers/runtime/process/database-relay/inner-relay',
   'drivers/runtime/process/database-relay/outer-relay',
   'drivers/runtime/process/exec/watchdog',

@@ -60,17 +60,16 @@ const BUILT = ['drivers', 'replication', 'attendant', 'observer'].map((name) => 
 const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
 const INIT = 'packages/cli/src/init';
-const DRIVERS = 'packages/drivers';
 /** These start a database server or a sandbox for each case. */
 const DATABASE_COPIES = [
-  'migration/rehearse-database',
-  'migration/live-database',
-  'postgres/rehearsal/temporary-server',
-  'mysql/contract',
-  'mysql/store',
-  'mysql/undo',
-  'mysql/load',
-].map((name) => `src/state/${name}`);
+  'drivers/src/runtime/rehearsal/migrate/rehearse-database',
+  'drivers/src/runtime/rehearsal/migrate/live-database',
+  'drivers/src/state/postgres/rehearsal/temporary-server',
+  'drivers/src/state/mysql/contract',
+  'drivers/src/state/mysql/store',
+  'drivers/src/state/mysql/undo',
+  'drivers/src/state/mysql/load',
+];
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */
 const WIDE_SWEEPS = [
@@ -214,7 +213,7 @@ export const suitesFor = ({ isRoot }) => [
     tier: 'all',
     tests: [
       { folder: 'tests/postgres', job: 'file', built: true },
-      { folder: DRIVERS, job: 'file', built: true, only: DATABASE_COPIES },
+      { folder: 'packages', job: 'file', built: true, only: DATABASE_COPIES },
     ],
   },
   // It downloads from conda-forge and npm.
@@ -233,7 +232,7 @@ export const suitesFor = ({ isRoot }) => [
       ...inEach(BUILT, {
         job: 'directory',
         built: true,
-        except: DATABASE_COPIES.map((name) => `${DRIVERS}/${name}.test.ts`),
+        except: DATABASE_COPIES.map((name) => `packages/${name}.test.ts`),
       }),
       { folder: INIT, job: 'one-process', built: true },
       ...inEach(BUILT_IN_ONE, { job: 'one-process', built: true, except: [INIT] }),

@@ -47,7 +47,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'drivers/runtime/containers/images.ts': 1,
     'drivers/runtime/containers/manager.ts': 1,
     'drivers/runtime/process/gate/launcher-birth.ts': 1,
-    'drivers/runtime/process/try/trial-launch.ts': 1,
+    'drivers/runtime/rehearsal/try/trial-launch.ts': 1,
     'config/binding/in-cluster.ts': 1,
     'config/fleet/region.ts': 2,
     'config/model/drivers.ts': 1,

@@ -59,7 +59,10 @@ test('backups, migrations and the port itself import nothing from a vendor’s f
   const inVendor = new RegExp(`/${VENDOR}(?:/|$)`);
   const reaching = [...readRepository().files.values()]
     .filter(
-      ({ path, role }) => role === 'product' && path.startsWith('packages/drivers/src/state/') && !inVendor.test(path),
+      ({ path, role }) =>
+        role === 'product' &&
+        /^packages\/(?:drivers\/src\/state|drivers\/src\/runtime\/rehearsal\/migrate)\//.test(path) &&
+        !inVendor.test(path),
     )
     .filter(({ imports }) => imports.some(({ specifier }) => inVendor.test(specifier)));
   assert.deepEqual(

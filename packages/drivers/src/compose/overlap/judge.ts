@@ -3,7 +3,7 @@ import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/a
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
 import { stateOf } from '../../state/backups/stores.ts';
-import { bounded } from '../../state/migration/findings.ts';
+import { bounded } from '../../state/copy/findings.ts';
 import { kernelFile } from '../../system/memory.ts';
 import type { ComposeContext } from '../context.ts';
 import { controlOf, processesOf } from '../data/freezer.ts';

@@ -2,7 +2,7 @@
 
 import type { LaunchContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import type { ScrubRequest } from '../../state/scrub/scrub-backup.ts';
+import type { ScrubRequest } from '../../runtime/rehearsal/migrate/scrub-backup.ts';
 import type { ProjectTrimOrders } from '../../state/scrub/trim-project.ts';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';

@@ -2,7 +2,7 @@
 import type { ReplayedPage, ReplayOrders } from '@idunn/authority';
 import { call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import { linesOf } from '../../runtime/logs/failure-log.ts';
-import { withOutput } from '../../runtime/process/rehearsal/replay.ts';
+import { withOutput } from '../../runtime/rehearsal/start/replay.ts';
 import { withDescendants } from '../../system/background/priority.ts';
 import type { ComposeContext } from '../context.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';

@@ -10,7 +10,7 @@ import { placeSecrets } from '../../runtime/activations/secrets.ts';
 import { wholeLog } from '../../runtime/logs/failure-log.ts';
 import { lastWordsOf } from '../../runtime/process/tasks/migration-programs.ts';
 import { activationOf } from '../../runtime/process/tasks/task-inputs.ts';
-import { type LiveTasks, programStepsOf, type TaskRun, type TasksEnd } from '../../state/migration/tasks.ts';
+import { type LiveTasks, programStepsOf, type TaskRun, type TasksEnd } from '../../runtime/rehearsal/migrate/tasks.ts';
 import { makeDirectory, namesIn, readOwnIfThere, removeAtOnce } from '../../system/files.ts';
 import { gatherSecrets, variablesOf } from '../../system/secrets/gather.ts';
 import type { PodLogs } from '../logs/pod-logs.ts';

@@ -1,4 +1,5 @@
 export { createSandboxFinder, type FindSandbox } from '../../system/sandbox/probe.ts';
+export type { TrialFacts, TrialStartRequest } from '../rehearsal/try/try-start.ts';
 export { delegatedGroup, moveToScope } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';
 export { whyNotIsolated } from './isolation/namespaces.ts';
@@ -6,5 +7,4 @@ export { fencingJoined } from './join/fence.ts';
 export type { ProcessDriverOptions } from './options.ts';
 export { createMigrationDriver } from './tasks/migration-driver.ts';
 export { type CopySandbox, tryCopySandbox } from './tasks/try-sandbox.ts';
-export type { TrialFacts, TrialStartRequest } from './try/try-start.ts';
 export { type TreeUsage, usageOfActivations } from './usage.ts';

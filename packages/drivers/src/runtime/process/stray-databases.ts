@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
 import { strayDatabases } from '@idunn/kernel/ownership';
 import { type Hierarchy, members } from '../../system/linux/control-group.ts';
+import { searchFor, strayWarning, treeOf } from '../rehearsal/start/outside-stores.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';
-import { searchFor, strayWarning, treeOf } from './rehearsal/outside-stores.ts';
 
 /** A deployment waits for the search, within `deadlines.route_ms`. */
 const SEARCH_MS = 1_000;

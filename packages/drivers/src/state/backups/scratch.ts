@@ -5,7 +5,7 @@ import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn } from '../../system/files.ts';
 import { letPass } from '../../system/user/give.ts';
-import { removeTrialCopy } from '../trial/trial-copy.ts';
+import { removeTrialCopy } from '../copy/trial/trial-copy.ts';
 
 /** The time limit for each of copying, packing and unpacking. */
 const LIMIT_MS = 6 * 3_600_000;

@@ -1,10 +1,10 @@
 import { writeSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { isErrno, messageOf } from '@idunn/kernel';
-import { copyForTrial } from '../trial/copy-for-trial.ts';
 import { isSqliteError } from './copy-database.ts';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { copyState } from './copy-state.ts';
+import { copyForTrial } from './trial/copy-for-trial.ts';
 
 /**
  * Copies a state in a separate process. POSIX releases a process's locks when it closes any descriptor of the file, so

@@ -1,5 +1,5 @@
 import { messageOf } from '@idunn/kernel';
-import { bounded } from '../migration/findings.ts';
+import { bounded } from '../copy/findings.ts';
 import { type DumpBytes, layersOf } from '../server/packings.ts';
 import type { Session } from '../server/session.ts';
 import type { MysqlDatabase } from './access.ts';

@@ -1,7 +1,7 @@
 import type { MigrationGrant } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
 import { stateOf } from '../backups/stores.ts';
-import { bounded } from '../migration/findings.ts';
+import { bounded } from '../copy/findings.ts';
 import { liveMigrationOf } from '../server/live-migration.ts';
 import type { ServerMigration } from '../store/server-port.ts';
 import { inSession, orRefusal } from './connection.ts';

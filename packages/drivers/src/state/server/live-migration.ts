@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { MigrationGrant } from '@idunn/authority';
 import { messageOf, type Outcome } from '@idunn/kernel';
 import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
-import { bounded } from '../migration/findings.ts';
+import { bounded } from '../copy/findings.ts';
 import type { ServerMigration } from '../store/server-port.ts';
 import { type Catalog, catalogSchema } from './catalog.ts';
 import { compareCatalogs } from './compare.ts';

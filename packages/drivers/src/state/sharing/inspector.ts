@@ -5,7 +5,7 @@ import { messageOf } from '@idunn/kernel';
 import { isEncrypted, isLogged, pinDirectory } from '@idunn/kernel/state-files';
 import { openAnySchema } from '../copy/copy-database.ts';
 import { sourceAt } from '../copy/copy-orders.ts';
-import { survey } from '../trial/survey.ts';
+import { survey } from '../copy/trial/survey.ts';
 import type { InspectedDatabase, InspectorAnswer, InspectorOrders } from './findings.ts';
 import { readSqliteCatalog } from './sqlite-catalog.ts';
 

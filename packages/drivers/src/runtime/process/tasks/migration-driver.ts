@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { MigrationPort } from '@idunn/authority';
-import { type MigrationDriverOptions, Migrations } from '../../../state/migration/driver.ts';
-import { type BackupTrialRunner, backupTrialRunner } from '../../../state/migration/try-backup.ts';
-import { backupScrubber, type ScrubBackup } from '../../../state/scrub/scrub-backup.ts';
+import { type MigrationDriverOptions, Migrations } from '../../rehearsal/migrate/driver.ts';
+import { backupScrubber, type ScrubBackup } from '../../rehearsal/migrate/scrub-backup.ts';
+import { type BackupTrialRunner, backupTrialRunner } from '../../rehearsal/migrate/try-backup.ts';
 import { MigrationPrograms, type ProgramDeps } from './migration-programs.ts';
 
 /** Creates the migration port, with this runtime to run its programs. */

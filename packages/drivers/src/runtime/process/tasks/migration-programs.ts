@@ -7,16 +7,7 @@ import { workTimers } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleasePort } from '@idunn/release';
 import { stateOf } from '../../../state/backups/restore.ts';
-import {
-  commandStepOf,
-  type MigrationStep,
-  type MigrationTasks,
-  type PreparedTasks,
-  programStepsOf,
-  type TaskRun,
-  type TasksEnd,
-} from '../../../state/migration/tasks.ts';
-import type { ConfinedBy } from '../../../state/trial/overlays.ts';
+import type { ConfinedBy } from '../../../state/copy/trial/overlays.ts';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
 import type { FindSandbox } from '../../../system/sandbox/probe.ts';
 import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
@@ -32,15 +23,24 @@ import { Redactors } from '../../activations/redactors.ts';
 import { placeSecrets, rememberSecrets } from '../../activations/secrets.ts';
 import { withDynamicUsers } from '../../activations/users.ts';
 import { firstLinesOf, linesOf, wholeLog, withKeptLog } from '../../logs/failure-log.ts';
+import {
+  commandStepOf,
+  type MigrationStep,
+  type MigrationTasks,
+  type PreparedTasks,
+  programStepsOf,
+  type TaskRun,
+  type TasksEnd,
+} from '../../rehearsal/migrate/tasks.ts';
+import { keptToCopy } from '../../rehearsal/start/exposure.ts';
+import { withDatabaseHint } from '../../rehearsal/start/outside-stores.ts';
+import { absenceOf, withStandIns } from '../../rehearsal/start/stand-ins.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import type { SeparateUsers } from '../../supervisor/port.ts';
 import { throughLoopback } from '../database-relay/addresses.ts';
 import { withCommand } from '../exec/command.ts';
 import { closeOutput } from '../output.ts';
 import { processFiles } from '../process-files.ts';
-import { keptToCopy } from '../rehearsal/exposure.ts';
-import { withDatabaseHint } from '../rehearsal/outside-stores.ts';
-import { absenceOf, withStandIns } from '../rehearsal/stand-ins.ts';
 import { groupOf, type ProcessContext } from '../start.ts';
 import { unavailable } from '../writable/namespace.ts';
 import { removeScratch } from '../writable/scratch.ts';

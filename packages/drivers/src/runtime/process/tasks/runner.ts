@@ -4,7 +4,7 @@ import type { Exit } from '@idunn/authority';
 import type { LaunchContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
-import { type ConfinedBy, unmountBelow } from '../../../state/trial/overlays.ts';
+import { type ConfinedBy, unmountBelow } from '../../../state/copy/trial/overlays.ts';
 import { ownStandpoint } from '../../../system/linux/identity.ts';
 import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
 import type { Isolation, ProcessManager } from '../../supervisor/manager.ts';

@@ -2,7 +2,7 @@
 
 import { dirname, join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
-import { type OverlaidCopy, withOverlays } from '../../../state/trial/overlays.ts';
+import { type OverlaidCopy, withOverlays } from '../../../state/copy/trial/overlays.ts';
 import { boundPaths } from '../../../system/listener.ts';
 import {
   type MachineFiles,

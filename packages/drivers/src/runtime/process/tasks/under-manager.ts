@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LaunchContract } from '@idunn/config';
-import { withOverlays } from '../../../state/trial/overlays.ts';
+import { withOverlays } from '../../../state/copy/trial/overlays.ts';
 import { ifAllowed } from '../../../system/background/priority.ts';
 import { isDirectory } from '../../../system/files.ts';
 import { realPaths, SOCKET_DIRECTORIES } from '../../../system/sandbox/machine-files.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { dumpNameOf, noDatabase } from '../../backups/stores.ts';
-import { bounded } from '../../migration/findings.ts';
+import { bounded } from '../../copy/findings.ts';
 import { whyNoRoomForDump } from '../../server/room.ts';
 import { bytesOf } from '../../server/selection.ts';
 import type { SnapshotOrder, StoreSnapshot } from '../../store/port.ts';

@@ -9,8 +9,8 @@ import type { StateContract } from '@idunn/config';
 import { ok, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { createBackupDriver } from '../../backups/driver.ts';
+import { onTrialCopy } from '../../copy/trial/trial-copy.ts';
 import type { SqliteLease } from '../../sqlite-lease/driver.ts';
-import { onTrialCopy } from '../../trial/trial-copy.ts';
 import { type ServerStores, serverFor, storesFor } from '../stores.ts';
 import type { Situation } from './situations.ts';
 

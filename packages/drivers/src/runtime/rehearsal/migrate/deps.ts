@@ -1,0 +1,23 @@
+import type { WorkloadPort } from '@idunn/authority';
+import type { Clock } from '@idunn/kernel';
+import type { BackupDriver } from '../../../state/backups/driver.ts';
+import type { SqliteLease } from '../../../state/sqlite-lease/driver.ts';
+import type { ServerStores } from '../../../state/store/stores.ts';
+import type { InBackground } from '../../../system/background/background.ts';
+import type { MigrationTasks } from './tasks.ts';
+
+/** The dependencies shared by rehearsing and running a migration. */
+export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
+  readonly programs: MigrationTasks;
+  readonly backup: BackupDriver;
+  readonly lease: SqliteLease;
+  readonly clock: Clock;
+  /** For rehearsals and trials. The backup and the migration themselves run in the pause, and never yield. */
+  readonly inBackground?: InBackground;
+  /** The directory for a target's backups. `backupRoot` is that of the request. */
+  readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
+  /** Idunn's own directories, all states, and the files of secrets. */
+  readonly hidden?: () => readonly string[];
+  /** Needed only for a state with a server. */
+  readonly servers?: ServerStores;
+}

@@ -1,0 +1,314 @@
+import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationPort, StateChange } from '@idunn/authority';
+import { inLocalContainer, traitsOf } from '@idunn/config';
+import {
+  absent,
+  type Evidence,
+  messageOf,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  seen,
+  Turns,
+  unknown,
+} from '@idunn/kernel';
+import { backUpFor } from '../../../state/backups/before-migration.ts';
+import { type BackupFile, backupAt } from '../../../state/backups/directory.ts';
+import { stateOf } from '../../../state/backups/restore.ts';
+import { whyLiveUnshared } from '../../../state/sharing/findings.ts';
+import type { ServerMigration } from '../../../state/store/server-port.ts';
+import { serverFor } from '../../../state/store/stores.ts';
+import { inForeground } from '../../../system/background/background.ts';
+import { urgently } from '../../../system/background/urgent.ts';
+import { closeState, openState } from '../../../system/user/state-access.ts';
+import type { MigrationDeps } from './deps.ts';
+import { GrantStore } from './grant-store.ts';
+import { rehearseChange } from './rehearse.ts';
+import { replayOnCopy } from './replay.ts';
+import { checkStores, finishAside, setAside, whyNotFenced } from './stores.ts';
+import { type LiveTasks, type PreparedTasks, programStepsOf, type TasksEnd } from './tasks.ts';
+import { databaseUndoOf, fingerprintFiles, fingerprintState, isAsBefore, prepareUndo } from './undo.ts';
+
+export interface MigrationDriverOptions extends MigrationDeps {
+  /** A private directory on a disk, for the grants. */
+  readonly directory: string;
+  /** The commit that served last, for a grant that names none. */
+  readonly revisionOf?: (target: string) => Promise<string | null>;
+  readonly onBackup?: (backup: BackupFile) => void;
+}
+
+/** Backs up and migrates states. It first ends the migrations that an earlier daemon left. */
+export class Migrations implements MigrationPort {
+  readonly #deps: MigrationDriverOptions;
+  readonly #live: LiveTasks;
+  readonly #grants: GrantStore;
+  readonly #swept: Promise<unknown>;
+  readonly #turns = new Turns();
+  /** The abort controller of each running call, by grant. */
+  readonly #busy = new Map<string, AbortController>();
+
+  constructor(options: MigrationDriverOptions, live?: { readonly tasks: LiveTasks; readonly swept: Promise<unknown> }) {
+    this.#live = live?.tasks ?? options.programs;
+    this.#deps = options;
+    this.#grants = new GrantStore(options.directory);
+    this.#swept = Promise.all([live?.swept, this.#live.sweep().catch(() => {})]);
+  }
+
+  /** A port that rehearses and backs up here too, but has `tasks` run the programs on the live state. */
+  runningBy(tasks: LiveTasks): MigrationPort {
+    return new Migrations(this.#deps, { tasks, swept: this.#swept });
+  }
+
+  rehearse: MigrationPort['rehearse'] = async (change, signal, progress) => {
+    await this.#swept;
+    const rehearse: MigrationDeps['rehearse'] = (request, stop) => this.#deps.rehearse(request, stop, progress);
+    const { inBackground = inForeground } = this.#deps;
+    return inBackground(
+      'rehearsal',
+      signal,
+      (stop) => rehearseChange({ ...this.#deps, rehearse }, forRehearsal(change), stop),
+      { progress },
+    );
+  };
+
+  replay: NonNullable<MigrationPort['replay']> = async (change, signal) => {
+    await this.#swept;
+    const { inBackground = inForeground } = this.#deps;
+    return inBackground('rehearsal', signal, (stop) => replayOnCopy(this.#deps, change, stop));
+  };
+
+  backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
+    const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;
+    const { target, source } = grant.plan;
+    return this.#inPause(grant, outer, async (signal) => {
+      const use = this.#grants.read(grant);
+      if (use.backup !== null) return ok(await withSize(use.backup));
+      const why = await this.#whyVoid(grant);
+      if (why !== null) return isVoid(why);
+      const directory = await directoryOf(target, grant.backupRoot);
+      const revision = grant.revision ?? (await revisionOf?.(target)) ?? source.commit;
+      const paused = grant.overlap ? null : await databaseUndoOf(this.#deps, stateOf(grant.plan))?.pauseWriters?.();
+      if (paused?.ok === false) return paused;
+      const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
+      if (!taken.ok) return taken;
+      const { file, manifest } = taken.value;
+      // In the state's turn, because a scheduled backup has a session in the database.
+      const undo = await backup.inTurn(stateOf(grant.plan).root, () => prepareUndo(this.#deps, grant, manifest));
+      if (!undo.ok) return undo;
+      const kept = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
+      const before = grant.overlap ? {} : await fingerprintState(this.#deps, grant.plan);
+      await this.#grants.write(grant, { backup: kept, before });
+      onBackup?.(taken.value);
+      return ok({ ...kept, bytes: taken.value.bytes });
+    });
+  }
+
+  run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
+    return this.#inPause(grant, outer, async (signal) => {
+      const use = this.#grants.read(grant);
+      if (use.status === 'spent') return this.#endOf(grant);
+      if (use.backup === null && !grant.withoutBackup) return isVoid('no backup was taken for it');
+      const before = use.backup === null ? null : await warningsOf(use.backup);
+      // Queue behind other work on the state, so that no backup copies a half-migrated state.
+      return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
+    });
+  }
+
+  revoke: MigrationPort['revoke'] = (grant) => {
+    this.#busy.get(grant.id)?.abort();
+    return this.#inTurn(grant, null, async () => {
+      if (this.#grants.read(grant).status !== 'spent') return this.#void(grant);
+      const end = await this.#endOf(grant);
+      return end.ok ? seen(end.value) : unknown(end.refusal.reason);
+    }).catch((error: unknown) => unknown(messageOf(error)));
+  };
+
+  isUnchanged(grant: MigrationGrant): Promise<boolean> {
+    return this.#inTurn(grant, null, async () => {
+      const { before, status, end } = this.#grants.read(grant);
+      const mayRun = status === 'spent' && end === null;
+      return before !== undefined && !mayRun && isAsBefore(this.#deps, grant.plan, before);
+    }).catch(() => false);
+  }
+
+  whyUnshared: NonNullable<MigrationPort['whyUnshared']> = (plan, signal) =>
+    whyLiveUnshared(stateOf(plan), this.#deps.backup.scratch.contextOf(`sharing-${plan.target}`, signal));
+
+  async discardUndo({ id, plan }: MigrationGrant): Promise<Outcome<'discarded'>> {
+    const dropped = await databaseUndoOf(this.#deps, stateOf(plan))?.discard(id);
+    return dropped?.ok === false ? dropped : ok('discarded');
+  }
+
+  /** Visitors wait for this work, unless the old version still serves. A preview never goes before a service. */
+  #inPause<T>(grant: MigrationGrant, outer: AbortSignal, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    if (grant.overlap || grant.plan.launch.isolated !== undefined) return this.#inTurn(grant, outer, act);
+    const { timers } = this.#deps.backup.scratch.contextOf(grant.id, outer);
+    return this.#inTurn(grant, outer, (signal) => urgently(timers, () => act(signal)));
+  }
+
+  async #void(grant: MigrationGrant): Promise<Evidence<never>> {
+    await this.#grants.write(grant, { status: 'void' });
+    const database = this.#databaseOf(grant);
+    const locked = database?.mayBeOpen() ? await database.lockOut() : null;
+    if (locked?.ok === false) return unknown(locked.refusal.reason);
+    await database?.forget();
+    return absent;
+  }
+
+  /** `before`: the warnings of its backup, if it has one. */
+  async #runOnce(
+    grant: MigrationGrant,
+    before: readonly string[] | null,
+    signal: AbortSignal,
+  ): Promise<Outcome<MigrationEnd>> {
+    const { lease, backup, clock } = this.#deps;
+    const { id, plan, epoch } = grant;
+    const state = stateOf(plan);
+    const user = await this.#live.userOf(grant);
+    if (!user.ok) return user;
+    const runs = user.value;
+    const context = backup.scratch.contextOf(id, signal);
+    const beganMs = clock.monotonicMs();
+    const steps = await this.#prepare(grant, signal);
+    if (!steps.ok) {
+      await this.#live.end(id);
+      return steps;
+    }
+    await this.#grants.write(grant, { status: 'spent' });
+    const failed = (detail: string): TasksEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
+    const warned = (end: TasksEnd, after: readonly string[] = []) => {
+      const warnings = [...new Set([...(before ?? []), ...after])];
+      return { ...end, ...(warnings.length > 0 && { warnings }) };
+    };
+    let programMs = 0;
+    const runPrograms = (): Promise<TasksEnd> => {
+      const startedMs = clock.monotonicMs();
+      return steps.value.run(signal).finally(() => (programMs = Math.round(clock.monotonicMs() - startedMs)));
+    };
+    const migrate = async (): Promise<TasksEnd> => {
+      if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
+      if (steps.value.count === 0 || !traitsOf(state).hasFiles) return warned(await runPrograms());
+      // The incumbent has the files open and goes on writing, so they are neither handed over nor checked.
+      if (grant.overlap) return warned(await runPrograms());
+      // Close our connections: a migration may need exclusive access, for example to change the page size.
+      await lease.release(state);
+      const opened = runs === null ? null : await openState(state, runs);
+      if (opened?.ok === false) return failed(opened.refusal.reason);
+      // Closing a database may have written its log into it.
+      const known = this.#grants.read(grant).before;
+      if (known !== undefined)
+        await this.#grants.write(grant, { before: { ...known, ...(await fingerprintFiles(plan)) } });
+      const account = await runPrograms();
+      if (account.outcome !== 'succeeded') return account;
+      const found = await checkStores(lease, state, { epoch, runs, wasSound: before?.length === 0 }, context);
+      if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
+      return warned(account, found.warnings);
+    };
+    const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
+    return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs), programMs });
+  }
+
+  /** Does all that can be refused without spending the grant. */
+  async #prepare(grant: MigrationGrant, signal: AbortSignal): Promise<Outcome<PreparedTasks>> {
+    const database = this.#databaseOf(grant);
+    const url = await database?.url();
+    if (url?.ok === false) return url;
+    const run = { id: grant.id, change: grant, log: this.#logOf(grant), ...(url && { database: { url: url.value } }) };
+    const steps = await this.#live.prepare(run);
+    if (!steps.ok) return steps;
+    const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
+    if (why !== null) return isVoid(why);
+    const opened = await database?.open();
+    return opened?.ok === false ? opened : steps;
+  }
+
+  /** The result of a migration whose single-use grant was already used. */
+  async #endOf(grant: MigrationGrant): Promise<Outcome<MigrationEnd>> {
+    const { end } = this.#grants.read(grant);
+    if (end !== null) return ok(end);
+    const output = await this.#live.lastWords({ id: grant.id, log: this.#logOf(grant) });
+    // Without a program to run, nothing can be half done.
+    const isIdle = grant.migrations.length > 0 && programStepsOf(grant).length === 0;
+    const detail = isIdle ? 'the service migrates by itself' : `the daemon or agent that ran it ended${output}`;
+    return this.#close(grant, { outcome: isIdle ? 'succeeded' : 'interrupted', tookMs: 0, detail });
+  }
+
+  /**
+   * Records the result once no process or session is left and no swap is half done. For a fresh state root, the swap
+   * decides the result.
+   */
+  async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
+    const { lease } = this.#deps;
+    const database = this.#databaseOf(grant);
+    const surviving = await this.#live.end(grant.id);
+    const locked = await database?.lockOut();
+    const left = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
+    if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
+    const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
+    if (!aside.ok) return aside;
+    if (traitsOf(grant.plan.state).hasFiles && !grant.overlap) await this.#closeFiles(grant);
+    const detail = `the old stores are in ${aside.value}`;
+    const explained = (await database?.explain(known)) ?? known;
+    const end = aside.value === null ? explained : { ...known, outcome: 'succeeded' as const, detail };
+    await this.#grants.write(grant, { end });
+    await database?.forget();
+    return ok(end);
+  }
+
+  async #closeFiles({ plan, release }: MigrationGrant): Promise<void> {
+    const { lease } = this.#deps;
+    const state = stateOf(plan);
+    const user = await this.#live.userOf({ plan, release });
+    // Reopen the databases: a candidate with its own user can read one only while another process has it open.
+    await lease.prepare(state);
+    // If closing fails now, it happens before the next start.
+    if (user.ok && user.value !== null) await closeState(state, user.value);
+  }
+
+  /** `null` unless the grant runs a program on a state with a server. */
+  #databaseOf(grant: MigrationGrant): ServerMigration | null {
+    if (programStepsOf(grant).length === 0) return null;
+    return serverFor(this.#deps.servers, stateOf(grant.plan))?.migrationOf(grant, this.#deps.directory) ?? null;
+  }
+
+  async #whyVoid(grant: MigrationGrant): Promise<string | null> {
+    const { status } = this.#grants.read(grant);
+    if (status !== 'open') return status === 'void' ? 'it was revoked' : 'it is spent';
+    return whyNotFenced(this.#deps.lease, stateOf(grant.plan), grant);
+  }
+
+  #logOf({ id, plan }: MigrationGrant): string {
+    return this.#live.logOf(plan.target, id);
+  }
+
+  #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
+    return this.#turns.take(plan.target, async () => {
+      const own = new AbortController();
+      this.#busy.set(id, own);
+      await this.#swept;
+      return act(AbortSignal.any([own.signal, outer ?? own.signal])).finally(() => this.#busy.delete(id));
+    });
+  }
+}
+
+/** The incumbent may have run in a cluster even if the new build does not. */
+const forRehearsal = ({ plan, incumbent, ...change }: StateChange): StateChange => ({
+  ...change,
+  plan: inLocalContainer(plan),
+  ...(incumbent && { incumbent: { ...incumbent, plan: inLocalContainer(incumbent.plan) } }),
+});
+
+const warningsOf = ({ file }: MigrationBackup): Promise<readonly string[]> =>
+  backupAt(file).then(
+    ({ manifest }) => manifest.warnings ?? [],
+    () => [],
+  );
+
+const withSize = (backup: MigrationBackup): Promise<MigrationBackup> =>
+  backupAt(backup.file).then(
+    ({ bytes }) => ({ ...backup, bytes }),
+    () => backup,
+  );
+
+const isVoid = (because: string): Outcome<never> =>
+  refused(refusal('migration-grant-void', `The migration was not started: ${because}.`));

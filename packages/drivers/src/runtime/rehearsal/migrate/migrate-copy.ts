@@ -1,0 +1,103 @@
+import { traitsOf, withoutServer } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { stateOf } from '../../../state/backups/restore.ts';
+import { runArchiver } from '../../../state/backups/run-archiver.ts';
+import type { RowCounts } from '../../../state/copy/copy-orders.ts';
+import type { OverlaidCopy } from '../../../state/copy/trial/overlays.ts';
+import { serverFor } from '../../../state/store/stores.ts';
+import { giveTo } from '../../../system/user/give.ts';
+import type { MigrationDeps } from './deps.ts';
+import { fingerprintWithModes } from './files-copy.ts';
+import { checkStores } from './stores.ts';
+import type { TaskRun, TasksEnd } from './tasks.ts';
+
+/** The epoch for the copy's lease rows. */
+const EPOCH = 1;
+
+const COMMAND_REMEDY =
+  'Fix the release command and deploy again. It has no network: if it needs one, as for a database server, take ' +
+  '[release_command] out and run the command by idunn exec.';
+const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it reaches only the copy of its database.';
+
+/** Prisma and golang-migrate record an unfinished migration in the database, and then refuse to go on. */
+const remedyForMark = (output: string, target: string): string | null =>
+  /\bP3009\b|Dirty database version/.test(output)
+    ? 'An earlier run marked its migration as failed in the live database. Check what it left, and clear the mark: ' +
+      `idunn exec ${target} --with-lease -- COMMAND, such as npx prisma migrate resolve --rolled-back NAME.`
+    : null;
+
+export interface CopyRun extends TaskRun {
+  readonly copy: OverlaidCopy;
+  /** The check of the copy's SQLite databases gave no warning. */
+  readonly wasSound: boolean;
+  /** Set if programs that change nothing need no check. If they do change the copy, this tells `wasSound`. */
+  readonly onChange?: () => Promise<Outcome<boolean>>;
+}
+
+export interface CopyMigrated extends Pick<TasksEnd, 'missedLink'> {
+  /** With the check of the stores. */
+  readonly tookMs: number;
+  readonly programMs: number;
+  readonly changedNothing?: true;
+  /** Of the SQLite databases, after the programs have run. */
+  readonly rows?: RowCounts;
+}
+
+/** Runs a change's programs on a copy and checks its stores. */
+export async function migrateCopy(
+  { programs, backup: { scratch }, lease, clock, servers }: MigrationDeps,
+  run: CopyRun,
+  signal: AbortSignal,
+): Promise<Outcome<CopyMigrated>> {
+  const { id, change, onChange } = run;
+  const copy = run.copy.path;
+  const { plan, from: stateSchema } = change;
+  // Without its server, the lease port reads the copy's own row, and not the live server's.
+  const state = { ...withoutServer(stateOf(plan)), root: copy };
+  const server = serverFor(servers, stateOf(plan));
+  const context = scratch.contextOf(id, signal);
+  const failed = async (because: string): Promise<Outcome<never>> => {
+    const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
+    const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
+    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
+    const shown = signal.aborted ? why : await programs.withOutput(why, run);
+    const remedy = server && (server.remedyFor(shown.reason, state) ?? remedyForMark(shown.reason, plan.target));
+    return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
+  };
+  if (traitsOf(plan.state).hasFiles) {
+    const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
+    if (!rows.ok) return rows;
+  }
+  const user = await programs.userOf(change);
+  if (!user.ok) return user;
+  const runs = user.value;
+  if (runs !== null) await giveTo(copy, runs);
+  const fingerprint = onChange && (await fingerprintWithModes(copy));
+  let beganMs = clock.monotonicMs();
+  let [programMs, missed] = [0, {} as Pick<TasksEnd, 'missedLink'>];
+  const done = (rows?: RowCounts): Outcome<CopyMigrated> =>
+    ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...missed, ...(rows && { rows }) });
+  try {
+    const steps = await programs.prepare(run);
+    if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
+    const startedMs = clock.monotonicMs();
+    const { outcome, detail, missedLink } = await steps.value.run(signal);
+    if (missedLink) missed = { missedLink };
+    programMs = clock.monotonicMs() - startedMs;
+    if (outcome !== 'succeeded') return await failed(detail);
+    if (!traitsOf(plan.state).hasFiles) return done();
+    if (onChange && !missedLink && fingerprint === (await fingerprintWithModes(copy)))
+      return ok({ tookMs: 0, programMs, changedNothing: true });
+    const ranMs = clock.monotonicMs() - beganMs;
+    const sound = (await onChange?.()) ?? ok(run.wasSound);
+    if (!sound.ok) return sound;
+    beganMs = clock.monotonicMs() - ranMs;
+    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound: sound.value, isCopy: true }, context);
+    return 'broken' in found
+      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
+      : done(found.rows);
+  } finally {
+    await lease.release(state);
+    await programs.end(id);
+  }
+}

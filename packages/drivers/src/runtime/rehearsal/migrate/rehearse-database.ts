@@ -1,0 +1,205 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { type Plan, type RehearsalContract, traitsOf } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { stateOf } from '../../../state/backups/restore.ts';
+import { bounded, emptiedSince, warnOfEmptied } from '../../../state/copy/findings.ts';
+import { orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
+import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
+import type { ServerStorePort } from '../../../state/store/server-port.ts';
+import type { MigrationDeps } from './deps.ts';
+import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
+import { migrateCopy } from './migrate-copy.ts';
+import { NO_SERVER, type TrialServer, watchSharedFiles } from './rehearse-sharing.ts';
+import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
+import { checkDatabases } from './stores.ts';
+import { programStepsOf } from './tasks.ts';
+
+/** A rough cost of a backup, which is dumped, compressed and read back. A rehearsal takes none that it could time. */
+const BACKUP = { fixedMs: 500, bytesPerMs: 40_000 } as const;
+
+/** One try of a change, on one copy of the database and of the files. */
+interface Trial {
+  readonly deps: MigrationDeps;
+  readonly id: string;
+  readonly change: StateChange;
+  readonly database: TrialServer;
+  readonly files: TrialCopy;
+  /** How long it took to copy the files. */
+  readonly filesMs: number;
+  readonly signal: AbortSignal;
+  /** The time of the service's own programs, in all tries so far. */
+  readonly spent: { programMs: number };
+}
+
+/** Migrates a copy of database and files, starts the new build on it, and finds out whether the old build survives. */
+export function rehearseDatabase(
+  deps: MigrationDeps,
+  server: ServerStorePort | null,
+  change: StateChange,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup } = deps;
+  const state = stateOf(change.plan);
+  const spent = { programMs: 0 };
+  const copies = { state, rehearsal: rehearsalOf(change.plan) };
+  return orWithoutOverlays(signal, async (overlayUse) => {
+    const attempt = async (database: TrialServer, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> => {
+      const id = `rehearsal-${randomUUID()}`;
+      try {
+        // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
+        await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
+        const beganMs = deps.clock.monotonicMs();
+        const sinceMs = (): number => Math.round(deps.clock.monotonicMs() - beganMs);
+        return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) =>
+          tryChange({ deps, id, change: owned, database, files, filesMs: sinceMs(), signal, spent }, hasLarger),
+        );
+      } finally {
+        for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+      }
+    };
+    // Only a server has a larger copy to ask for.
+    return (
+      server?.onTrialCopy(copies, signal, attempt) ??
+      (attempt(NO_SERVER, false) as Promise<Outcome<MigrationRehearsal>>)
+    );
+  });
+}
+
+/** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
+async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
+  const { change, database, files, signal } = trial;
+  const compareFiles = await watchSharedFiles(trial);
+  if (!compareFiles.ok) return compareFiles;
+  const migrated = await migrate(trial);
+  if (!migrated.ok) return migrated;
+  const { migrationMs, changesDatabase, changesFiles, emptied } = migrated.value;
+  if (changesDatabase && hasLarger) return ok(null);
+
+  const endStart = await watchStart(trial);
+  const started = await start(trial, change);
+  if (!started.ok) return started;
+  const hasMigrated = await endStart();
+  const { changes: ofServer, breaksOld: inServer, breaksSinceFirst } = await database.compare();
+  const isChanged = ofServer.length > 0 || hasMigrated;
+  if (isChanged && hasLarger) return ok(null);
+
+  const { unshared, ...shared } = await compareFiles.value();
+  const known = [...inServer, ...shared.breaks];
+  const changesState = changesDatabase || changesFiles || isChanged || shared.isChanged;
+  const breaksOld = changesState && known.length === 0 && unshared === null ? await tryIncumbent(trial) : known;
+  signal.throwIfAborted();
+  const state = stateOf(change.plan);
+  const { mayOverlap, backsUpEveryRelease } = traitsOf(state);
+  const stopsService = breaksOld.length > 0 || unshared !== null || !mayOverlap || change.from !== state.schema;
+  const busy = ofServer.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
+  if (busy !== null) return refused(busy);
+  const isBackedUp = changesState || backsUpEveryRelease;
+  const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
+  const ofChange = changesState
+    ? [...database.warnings, ...warnOfEmptied([...(await database.emptiedTables()), ...emptied])]
+    : [];
+  const ofDatabase = [...ofChange, ...(await database.differences())];
+  const warnings = [...files.warnings, ...ofDatabase, ...started.value.warnings];
+  const breaksNew = await breaksSinceFirst(change.release);
+  return ok({
+    expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
+    programMs: trial.spent.programMs,
+    database: {
+      copiedBytes: database === NO_SERVER ? files.bytes : database.copiedBytes,
+      copyMs: database === NO_SERVER ? trial.filesMs : database.copyMs,
+      leftOut: bounded(database.leftOut),
+      migrationMs,
+      changesState,
+      changes: bounded([...ofServer, ...shared.changes]),
+      breaksOld: bounded(breaksOld),
+      breaksNew: change.release === change.incumbent?.release ? [] : bounded(breaksNew),
+      ...(unshared !== null && change.incumbent && { unshared: bounded([unshared]).join() }),
+    },
+    ...(warnings.length > 0 && { warnings }),
+  });
+}
+
+interface Migrated {
+  readonly migrationMs: number;
+  readonly changesDatabase: boolean;
+  readonly changesFiles: boolean;
+  /** The SQLite tables that had rows, and now have none. */
+  readonly emptied: readonly string[];
+}
+
+async function migrate({ deps, id, change, database, files, signal, spent }: Trial): Promise<Outcome<Migrated>> {
+  if (programStepsOf(change).length === 0)
+    return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false, emptied: [] });
+  const wasActive = await database.watch('writes-or-reads-left-out');
+  const runs = await deps.programs.userOf(change);
+  if (!runs.ok) return runs;
+  const how = { runs: runs.value, wasSound: false, isCopy: true };
+  const context = deps.backup.scratch.contextOf(id, signal);
+  const checked = await checkDatabases({ ...stateOf(change.plan), root: files.path }, how, context);
+  if ('because' in checked) {
+    return refused(
+      refusal('rehearsal-failed', `The data of ${change.plan.target} cannot be used: ${checked.because}.`),
+    );
+  }
+  const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
+  const fingerprint = await fingerprintOf(files.path, undefined, change.isSkippable);
+  const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
+  const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, ...accessOf(database) }, signal);
+  if (!ran.ok) return ran;
+  spent.programMs += ran.value.programMs;
+  // The real run may change what the copy lacked.
+  const changesFiles =
+    files.warnings.length > 0 ||
+    (change.isSkippable === true && ran.value.missedLink === true) ||
+    (stateOf(change.plan).stores.length > 0 &&
+      fingerprint !== (await fingerprintOf(files.path, undefined, change.isSkippable)));
+  const emptied = emptiedSince(checked.kind === 'copied' ? checked.rows : {}, ran.value.rows);
+  return ok({ migrationMs: Math.round(ran.value.tookMs), changesDatabase: await wasActive(), changesFiles, emptied });
+}
+
+/**
+ * Without a release command, a write at the start may be a migration of rows. Reads do not count, because every service
+ * reads its large tables, and a migration tool records its work in a small one. The returned function also ends the
+ * program's sessions.
+ */
+async function watchStart({ change, database }: Trial): Promise<() => Promise<boolean>> {
+  const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};
+  if (migrations[everyRelease]?.run) return () => database.endSessions().then(() => false);
+  return database.watch('writes');
+}
+
+async function start(
+  { deps, id, database, files, signal, spent }: Trial,
+  { plan, release }: Pick<StateChange, 'plan' | 'release'>,
+): Promise<Outcome<StartOnCopy>> {
+  const { target, launch, health } = plan;
+  const build = { target, release, launch, health, state: stateOf(plan), rehearsal: rehearsalOf(plan) };
+  const request = { ...build, requestId: id, migrated: files, ...accessOf(database) };
+  const started = await startOnCopy(deps, request, signal);
+  if (started.ok) spent.programMs += started.value.programMs;
+  return started;
+}
+
+/** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */
+async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
+  const { plan, incumbent } = trial.change;
+  if (
+    incumbent === undefined ||
+    !traitsOf(incumbent.plan.state).comparesEveryRelease ||
+    !traitsOf(plan.state).mayOverlap
+  )
+    return [];
+  const started = await start(trial, incumbent);
+  if (started.ok) return [];
+  const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: |\.$/g, '');
+  return [`the old build does not start on the migrated copy: ${because}`];
+}
+
+const accessOf = ({ access }: TrialServer) => access && { database: access };
+
+function rehearsalOf({ rehearsal }: Plan): RehearsalContract {
+  if (rehearsal === null) throw new TypeError('a plan that compares every release always has a rehearsal');
+  return rehearsal;
+}

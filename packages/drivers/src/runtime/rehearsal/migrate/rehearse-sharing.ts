@@ -1,0 +1,60 @@
+import type { StateChange } from '@idunn/authority';
+import { traitsOf } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import { stateOf } from '../../../state/backups/restore.ts';
+import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
+import { type SharingFindings, watchSchemas } from '../../../state/sharing/findings.ts';
+import type { TrialDatabase } from '../../../state/store/server-port.ts';
+import type { MigrationDeps } from './deps.ts';
+import { fingerprintOf } from './files-copy.ts';
+
+export type TrialServer = Omit<TrialDatabase, 'access'> & Partial<Pick<TrialDatabase, 'access'>>;
+
+/** The part in a server of a state that has only files. */
+export const NO_SERVER: TrialServer = {
+  copyMs: 0,
+  copiedBytes: 0,
+  liveBytes: 0,
+  leftOut: [],
+  warnings: [],
+  differences: async () => [],
+  emptiedTables: async () => [],
+  whyBusy: async () => null,
+  watch: async () => async () => false,
+  endSessions: async () => {},
+  compare: async () => ({ changes: [], breaksOld: [], breaksSinceFirst: async () => [] }),
+};
+
+interface SharedTrial {
+  readonly deps: MigrationDeps;
+  readonly id: string;
+  readonly change: StateChange;
+  readonly files: TrialCopy;
+  readonly signal: AbortSignal;
+}
+
+type FilesCompared = SharingFindings & { readonly isChanged: boolean };
+
+/**
+ * Call it before any program has run on the copy. The returned function says what the migration and the new build's
+ * start did to files that two builds may share. Any write counts, because a program may migrate as it starts.
+ */
+export async function watchSharedFiles(trial: SharedTrial): Promise<Outcome<() => Promise<FilesCompared>>> {
+  const { deps, id, change, files, signal } = trial;
+  const state = stateOf(change.plan);
+  if (!traitsOf(state).sharesFiles)
+    return ok(async () => ({ changes: [], breaks: [], unshared: null, isChanged: false }));
+  const runs = await deps.programs.userOf(change);
+  if (!runs.ok) return runs;
+  const copy = { path: files.path, runs: runs.value };
+  const compare = await watchSchemas(state, copy, deps.backup.scratch.contextOf(id, signal));
+  const fingerprint = await fingerprintOf(files.path);
+  return ok(async () => {
+    const isChanged = fingerprint !== (await fingerprintOf(files.path));
+    const found = await compare(isChanged);
+    // An image may name another user than the one before it.
+    const old = change.incumbent && (await deps.programs.userOf(change.incumbent));
+    const isOther = old !== undefined && (!old.ok || JSON.stringify(old.value) !== JSON.stringify(runs.value));
+    return { ...found, isChanged, unshared: isOther ? 'the two versions run as different users' : found.unshared };
+  });
+}

@@ -1,0 +1,160 @@
+import { randomUUID } from 'node:crypto';
+import { access, constants } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { MigrationRehearsal, StateChange } from '@idunn/authority';
+import { traitsOf } from '@idunn/config';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { backgroundWork } from '@idunn/kernel/helper';
+import { backUpFor, prepareFor } from '../../../state/backups/before-migration.ts';
+import type { BackupManifest } from '../../../state/backups/manifest.ts';
+import { whyImmovable } from '../../../state/backups/obstacles.ts';
+import { stateOf } from '../../../state/backups/restore.ts';
+import { emptiedSince, warnOfEmptied } from '../../../state/copy/findings.ts';
+import { orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
+import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
+import { inspectRoot } from '../../../state/sqlite-lease/store-file.ts';
+import { serverFor } from '../../../state/store/stores.ts';
+import type { MigrationDeps } from './deps.ts';
+import { onCopyOfFiles } from './files-copy.ts';
+import { type CopyRun, migrateCopy } from './migrate-copy.ts';
+import { rehearseDatabase } from './rehearse-database.ts';
+import { NO_START, startOnCopy } from './start-on-copy.ts';
+import { databaseUndoOf, withFiles } from './undo.ts';
+
+/**
+ * Takes a backup, migrates a copy of the state, and starts a gated program on that copy. The expected gap is the
+ * time of the steps that will run between fence and grant.
+ */
+export async function rehearseChange(
+  deps: MigrationDeps,
+  change: StateChange,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup } = deps;
+  const { plan, from } = change;
+  const { target } = plan;
+  const state = stateOf(plan);
+  const root = inspectRoot(state.root);
+  if (!root.ok) return root;
+  const directory = await deps.directoryOf(target, change.backupRoot);
+  const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
+  if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
+  await backgroundWork.getStore()?.addDisk(directory);
+  const server = serverFor(deps.servers, state);
+  if (traitsOf(state).comparesEveryRelease) {
+    // An earlier deployment may have failed to drop its clone.
+    if (change.incumbent !== undefined) await server?.undoOf(state).discard();
+    const rehearsed = await rehearseDatabase(deps, server, change, signal);
+    if (!rehearsed.ok) return rehearsed;
+    const { backsUpEveryRelease } = traitsOf(state);
+    const isBackedUp = rehearsed.value.database?.changesState || backsUpEveryRelease || from !== state.schema;
+    if (!isBackedUp) return rehearsed;
+    const prepared = await prepareFor(backup, plan, directory, signal);
+    return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;
+  }
+  const { isSkippable, ...always } = change;
+  const tried = await rehearseFiles(deps, change, directory, signal);
+  // Beside the copy, the backup may lack room that it has if it comes first.
+  const lacksRoom = isSkippable && !tried.ok && tried.refusal.code === 'backup-no-space';
+  return lacksRoom ? rehearseFiles(deps, always, directory, signal) : tried;
+}
+
+type TriedBackup = Outcome<{ readonly manifest: BackupManifest; readonly tookMs: number }>;
+
+async function rehearseFiles(
+  deps: MigrationDeps,
+  change: StateChange,
+  preparedIn: string,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { backup, clock } = deps;
+  const { plan, from } = change;
+  const [state, id] = [stateOf(plan), `rehearsal-${randomUUID()}`];
+  const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
+  async function tryBackup(): Promise<TriedBackup> {
+    const prepared = await prepareFor(backup, plan, preparedIn, signal);
+    if (!prepared.ok) return prepared;
+    // The copy may be in use under `id`.
+    const names = { id: `${id}-backup`, directory: kept, preparedIn };
+    const order = { ...names, atMs: clock.wallMs(), revision: plan.source.commit };
+    const beganMs = clock.monotonicMs();
+    const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
+    if (!taken.ok) return taken;
+    // A failed migration is undone by a restore.
+    const immovable = whyImmovable(state);
+    if (immovable !== null) return refused(immovable);
+    return ok({ manifest: taken.value.manifest, tookMs: clock.monotonicMs() - beganMs });
+  }
+  try {
+    let taken: Promise<TriedBackup> | undefined;
+    const backUp = (): Promise<TriedBackup> => (taken ??= tryBackup());
+    // A skippable change needs the backup only once it has changed the copy.
+    const first = change.isSkippable ? null : await backUp();
+    if (first?.ok === false) return first;
+    const trial = { id, log: join(kept, 'migration.log'), backUp };
+    const isFresh = change.migrations.length === 0;
+    return await orWithoutOverlays(signal, (overlayUse) =>
+      onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
+        tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
+      ),
+    );
+  } finally {
+    for (const name of [id, `${id}-backup`, `${id}-files`]) await backup.scratch.end(name);
+  }
+}
+
+/** Without an incumbent, nothing stops, and the database may not exist yet. */
+async function withOutlook(
+  deps: MigrationDeps,
+  { plan, incumbent }: StateChange,
+  rehearsed: MigrationRehearsal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const state = stateOf(plan);
+  const database = databaseUndoOf(deps, state);
+  if (database === null) return ok({ ...rehearsed, undo: withFiles(deps, state, null) });
+  if (incumbent === undefined) return ok(rehearsed);
+  const found = await database.outlook();
+  if (!found.ok) return found;
+  const { prepareMs, ...outlook } = found.value;
+  const undo = withFiles(deps, state, null, outlook);
+  return ok({ ...rehearsed, undo, expectedGapMs: rehearsed.expectedGapMs + prepareMs });
+}
+
+async function tryOnCopy(
+  deps: MigrationDeps,
+  run: Omit<CopyRun, 'wasSound'> & { readonly copy: TrialCopy; readonly backUp: () => Promise<TriedBackup> },
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { id, change, copy, backUp } = run;
+  const { replay } = change;
+  const { target, launch, health, rehearsal } = change.plan;
+  const state = stateOf(change.plan);
+  const isSound = async (): Promise<Outcome<boolean>> => {
+    const taken = await backUp();
+    return taken.ok ? ok(taken.value.manifest.warnings === undefined) : taken;
+  };
+  // The real run may change what a copy with warnings lacks.
+  const known = change.isSkippable && copy.warnings.length === 0 ? null : await isSound();
+  if (known?.ok === false) return known;
+  const check = known === null ? { wasSound: false, onChange: isSound } : { wasSound: known.value };
+  const migrated = await migrateCopy(deps, { ...run, ...check }, signal);
+  if (!migrated.ok) return migrated;
+  const build = { requestId: id, target, release: change.release, launch, health, state, ...(replay && { replay }) };
+  const started =
+    rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
+  if (!started.ok) return started;
+  const { changedNothing, tookMs, rows } = migrated.value;
+  const taken = changedNothing ? null : await backUp();
+  if (taken?.ok === false) return taken;
+  // A copy that warns may have had no rows to begin with.
+  const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
+  const { programMs, warnings: ofStart, ...replayed } = started.value;
+  const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...ofStart];
+  return ok({
+    ...replayed,
+    expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),
+    programMs: migrated.value.programMs + programMs,
+    ...(taken === null ? { changedNothing: true } : { undo: withFiles(deps, state, taken.value.manifest) }),
+    ...(warnings.length > 0 && { warnings }),
+  });
+}

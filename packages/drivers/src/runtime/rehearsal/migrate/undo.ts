@@ -1,0 +1,64 @@
+import type { MigrationGrant, UndoOutlook } from '@idunn/authority';
+import { type Plan, type StateContract, traitsOf } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { BackupManifest } from '../../../state/backups/manifest.ts';
+import { whyImmovable, whyNoRoomBeside } from '../../../state/backups/obstacles.ts';
+import { stateOf } from '../../../state/backups/stores.ts';
+import { isSameDatabase } from '../../../state/store/fingerprint.ts';
+import type { ServerUndo } from '../../../state/store/server-port.ts';
+import { serverFor } from '../../../state/store/stores.ts';
+import type { MigrationDeps } from './deps.ts';
+import { fingerprintOf } from './files-copy.ts';
+import type { StateFingerprint } from './grant-store.ts';
+
+/** Requests wait while the files are listed. With more entries than this, Idunn always restores. */
+const ENTRY_LIMIT = 2_000;
+
+export const databaseUndoOf = (deps: MigrationDeps, state: StateContract): ServerUndo | null =>
+  serverFor(deps.servers, state)?.undoOf(state) ?? null;
+
+/** Adds what would keep the files of a backup from coming back. */
+export function withFiles(
+  { backup }: MigrationDeps,
+  state: StateContract,
+  size: BackupManifest | null,
+  found: UndoOutlook = { obstacles: [], losses: [] },
+): UndoOutlook {
+  const why = whyImmovable(state) ?? (size && whyNoRoomBeside(state, backup.scratch.pathOf(''), size));
+  return why === null ? found : { ...found, obstacles: [...found.obstacles, why] };
+}
+
+/** Makes the way back ready. Only a migration that runs alone and is reversible is ever undone. */
+export async function prepareUndo(
+  deps: MigrationDeps,
+  { id, plan, migrations, overlap }: MigrationGrant,
+  backup: BackupManifest,
+): Promise<Outcome<UndoOutlook | null>> {
+  if (overlap || migrations.some((place) => plan.transition?.migrations[place]?.reversible === false)) return ok(null);
+  const state = stateOf(plan);
+  const found = await databaseUndoOf(deps, state)?.prepare(id);
+  return found?.ok === false ? found : ok(withFiles(deps, state, backup, found?.value));
+}
+
+/** A part that is missing is unknown. */
+export async function fingerprintState(deps: MigrationDeps, plan: Plan): Promise<StateFingerprint> {
+  const database = await databaseUndoOf(deps, stateOf(plan))
+    ?.fingerprint()
+    .catch(() => undefined);
+  return { ...(await fingerprintFiles(plan)), ...(database?.ok && { database: database.value }) };
+}
+
+export async function fingerprintFiles({ state }: Plan): Promise<Pick<StateFingerprint, 'files'>> {
+  if (state === null || !traitsOf(state).hasFiles) return {};
+  return { files: await fingerprintOf(state.root, ENTRY_LIMIT).catch(() => null) };
+}
+
+/** True only if every store is known to be as it was (I10). It first locks out whoever could still write. */
+export async function isAsBefore(deps: MigrationDeps, plan: Plan, before: StateFingerprint): Promise<boolean> {
+  const { hasServer, hasFiles } = traitsOf(plan.state);
+  const locked = await serverFor(deps.servers, stateOf(plan))?.lockOutAll(stateOf(plan));
+  if (locked?.ok === false) return false;
+  const now = await fingerprintState(deps, plan);
+  if (hasFiles && (typeof now.files !== 'string' || now.files !== before.files)) return false;
+  return !hasServer || (!!before.database && !!now.database && isSameDatabase(before.database, now.database));
+}

@@ -1,0 +1,286 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync, realpathSync } from 'node:fs';
+import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
+import { longestSettleMs, type ManagerContract } from '@idunn/config';
+import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { workTimers } from '@idunn/kernel/helper';
+import type { ReleaseProgress } from '@idunn/release';
+import { type OverlayUse, orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
+import { onTrialCopy } from '../../../state/copy/trial/trial-copy.ts';
+import { readOwnIfThere } from '../../../system/files.ts';
+import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { createSandboxFinder, type FindSandbox } from '../../../system/sandbox/probe.ts';
+import { gatherSecrets } from '../../../system/secrets/gather.ts';
+import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
+import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
+import { LogKeeper } from '../../activations/log-rotation.ts';
+import type { PortRange, Ports } from '../../activations/ports.ts';
+import { wholeLog, withKeptLog } from '../../logs/failure-log.ts';
+import type { ProcessDriverOptions } from '../../process/options.ts';
+import { closeOutput } from '../../process/output.ts';
+import { groupOf, type ProcessHost } from '../../process/start.ts';
+import { confinementBy, endTask, taskManager } from '../../process/tasks/runner.ts';
+import { removeScratch } from '../../process/writable/scratch.ts';
+import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
+import { keptToCopy } from './exposure.ts';
+import { strayWarning, withDatabaseHint } from './outside-stores.ts';
+import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.ts';
+import { notReplayed, whatIsReachable, withOutput } from './replay.ts';
+import { reportProbes } from './report-probes.ts';
+import { readResult } from './result.ts';
+import { type StagedRehearsal, type Staging, stage } from './stage.ts';
+import { withAbsence } from './stand-ins.ts';
+
+/** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
+const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
+/** Last lines of the program's log in a refusal. */
+const LAST_LINES = 20;
+
+export interface RehearsalContext {
+  readonly options: ProcessDriverOptions;
+  readonly machine: ProcessHost;
+  readonly ports: () => Ports;
+}
+
+type Named = Pick<RehearsalRequest, 'target'>;
+type Watched = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
+
+/** Runs programs on copies of their state, and cleans up afterwards. */
+export class Rehearsals {
+  readonly logs: LogKeeper;
+  readonly #context: RehearsalContext;
+  readonly #rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>;
+  readonly #places: RehearsalDirectories;
+  /** The ids of this daemon's rehearsals. Any other directory was left by a daemon that died. */
+  readonly #running = new Set<string>();
+  readonly #findSandbox: FindSandbox;
+
+  constructor(context: RehearsalContext, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
+    this.#context = context;
+    this.logs = new LogKeeper(context.options.timers, context.options.logLookMs);
+    this.#rehearsal = rehearsal;
+    this.#findSandbox = rehearsal.sandbox ?? createSandboxFinder(() => findBubblewrap());
+    this.#places = new RehearsalDirectories(rehearsal.directory, context.options.roots.runtime, rehearsal.copies);
+  }
+
+  async run(asked: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>> {
+    await this.sweep();
+    const request = { ...asked, progress };
+    return orWithoutOverlays(signal, (use) =>
+      this.#inPlace(request, (place) => this.#onCopy(request, place, use, signal)),
+    );
+  }
+
+  async tryStart(request: TrialStartRequest, signal: AbortSignal): Promise<Outcome<TrialFacts>> {
+    await this.sweep();
+    const { options, machine, ports } = this.#context;
+    const { launch } = request.plan;
+    const manager = launch.program.kind === 'image' ? await taskManager(launch, options) : ok(null);
+    if (!manager.ok) return manager;
+    const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
+    if (!sandbox.ok) return sandbox;
+    return orWithoutOverlays(signal, (use) =>
+      this.#inPlace(request.plan, async (place) => {
+        const only = onlyPort(launch.endpoint);
+        const port = only === undefined ? await ports().promise(place.id, launch.endpoint, []) : ok(only);
+        const means = { options, machine, place, manager: manager.value, sandbox: sandbox.value };
+        return port.ok ? tryStart(request, { ...means, port: port.value }, use, signal) : port;
+      }),
+    );
+  }
+
+  async #inPlace<T>(request: Named, work: (place: RehearsalPaths) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+    const place = this.#places.of(randomUUID());
+    this.#running.add(place.id);
+    try {
+      await this.#places.begin(place);
+      const outcome = await work(place).catch(async (fault: unknown) => {
+        await this.#end(place);
+        throw fault;
+      });
+      const left = await this.#end(place);
+      return left === null || !outcome.ok ? outcome : failed(request, left);
+    } finally {
+      this.#running.delete(place.id);
+    }
+  }
+
+  /**
+   * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
+   */
+  async sweep(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const place of await this.#places.all()) {
+      const why = this.#running.has(place.id) ? null : await this.#end(place);
+      if (why !== null) left.push(why);
+    }
+    return left;
+  }
+
+  async #onCopy(
+    request: Watched,
+    place: RehearsalPaths,
+    overlayUse: OverlayUse,
+    signal: AbortSignal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const { target, rehearsal } = request;
+    const manager = await taskManager(request.launch, this.#context.options);
+    if (!manager.ok) return manager;
+    const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
+    // A manager that runs no tasks requires the sandbox, and so do real requests and previews.
+    if (!sandbox.ok && (request.launch.manager ?? request.replay ?? request.launch.isolated) !== undefined)
+      return sandbox;
+    const reachable = request.replay ? await whatIsReachable(request) : null;
+    if (reachable !== null) return refused(refusal('rehearsal-exposed', `the copy could reach ${reachable}.`));
+    if (sandbox.ok && manager.value?.images === undefined && !existsSync(request.state.root)) {
+      return refused(refusal('state-root-missing', `The data directory ${request.state.root} is not a directory.`));
+    }
+    const secrets = await gatherSecrets(request.launch.secrets, this.#context.options);
+    if (!secrets.ok) return secrets;
+    const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
+    if (!kept.ok) return kept;
+    const means = { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value };
+    const launch = withOwnerFirst(request.launch, request.state);
+    const playOn = (copy: Staging['copy']) => this.#play({ ...request, launch }, place, { ...means, copy }, signal);
+    if (request.migrated !== undefined) return playOn(request.migrated);
+    const wanted = {
+      target,
+      launch,
+      state: { ...request.state, root: request.copyOf ?? request.state.root },
+      limitBytes: rehearsal.copyLimitBytes,
+      confinement: confinementBy(means.manager, sandbox),
+      overlayUse,
+      runs: chooseUser(launch, request.state, []),
+      directory: place.copies,
+    };
+    const context = { activation: place.id, timers: this.#context.options.timers, signal };
+    return onTrialCopy(wanted, context, async (copy): Promise<Outcome<RehearsalPass>> => {
+      const played = await playOn(copy);
+      if (!played.ok || copy.warnings.length === 0) return played;
+      const pass = played.value === 'passed' ? { warnings: [] } : played.value;
+      return ok({ ...pass, warnings: [...copy.warnings, ...pass.warnings] });
+    });
+  }
+
+  async #play(
+    request: Watched,
+    place: RehearsalPaths,
+    { manager, sandbox, secrets, copy }: Pick<Staging, 'manager' | 'sandbox' | 'secrets' | 'copy'>,
+    signal: AbortSignal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const { options, machine, ports } = this.#context;
+    const { endpoint, manager: contract } = request.launch;
+    // A pod's program keeps its fixed port, which is free in the container's own network.
+    const ofPod = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
+    const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
+    const fixed = ofPod ?? (isOffline ? onlyPort(endpoint) : undefined);
+    const port = fixed === undefined ? await ports().promise(place.id, endpoint, []) : ok(fixed);
+    if (!port.ok) return port;
+    const staged = await stage({
+      request:
+        sandbox === null
+          ? request
+          : { ...request, state: { ...request.state, root: realpathSync(request.state.root) } },
+      place,
+      copy,
+      port: port.value,
+      secrets,
+      sandbox,
+      rehearser: this.#rehearsal.rehearser,
+      manager,
+      options,
+      machine,
+    });
+    if (!staged.ok) return staged;
+    const { companions, limits } = request.launch;
+    const overdue = new AbortController();
+    // The last request may be followed by one more start.
+    const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
+    const extraMs = replayMs + longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
+    const cancel = workTimers(options.timers).after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
+    this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
+    const watched = { result: staged.value.result, secrets: place.files.keptSecrets };
+    const endReports = reportProbes(watched, options.timers, request.progress);
+    const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(() => {
+      cancel();
+      endReports();
+      this.logs.drop(place.log);
+    });
+    if (signal.aborted) return failed(request, WITHDRAWN);
+    const verdict = ended.ok ? await this.#verdict(request, place, staged.value) : ended;
+    if (verdict.ok || sandbox === null) return verdict;
+    // If the machine has broken the sandbox since it was found, the app must not be blamed.
+    const probed = await this.#findSandbox({ again: true });
+    return probed.ok ? verdict : probed;
+  }
+
+  /** Combines the rehearser's result with the program's last output, redacted. */
+  async #verdict(
+    request: RehearsalRequest,
+    place: RehearsalPaths,
+    staged: StagedRehearsal,
+  ): Promise<Outcome<RehearsalPass>> {
+    const result = await readResult(staged.result);
+    const time = request.timed && result && { programMs: result.programMs };
+    if (!request.replay && result?.passed === true && result.databases.length === 0)
+      return ok(time ? { warnings: [], ...time } : 'passed');
+    if (request.replay || result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
+    const redactor = await redactorFor(place.files.keptSecrets);
+    const lastLines = await tailOf(place.log, LAST_LINES, redactor);
+    const clean = (text: string): string => redactText(redactor, text);
+    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
+    if (result?.pages !== undefined) {
+      const pages = withOutput(result.pages, await wholeLog(place.log, redactor));
+      return ok({ warnings, pages, ...(time && { ...time, requestsMs: result.requestsMs }) });
+    }
+    if (request.replay) return refused(notReplayed(lastLines, clean(result?.said ?? NO_VERDICT)));
+    if (result?.passed === true) return ok({ warnings, ...time });
+    const probe = result && {
+      said: clean(result.said),
+      status: result.status,
+      body: result.body && clean(result.body),
+    };
+    const detail = {
+      ...(probe && { probe }),
+      lastLines: [...lastLines],
+      ...(warnings.length > 0 && { warnings: warnings.join('\n') }),
+    };
+    const why = withAbsence(failure(request, probe?.said ?? NO_VERDICT, detail), staged.called);
+    const { logs } = this.#context.options.roots;
+    const text = await wholeLog(place.log, redactor);
+    return refused(
+      await withKeptLog(withDatabaseHint(why, text), { logs, target: request.target, part: 'rehearsal', text }),
+    );
+  }
+
+  /**
+   * Kills the rehearsal's processes and removes its files. If a process survives, keeps the files and returns the
+   * reason.
+   */
+  async #end(place: RehearsalPaths): Promise<string | null> {
+    const { options, machine, ports } = this.#context;
+    const { id, files } = place;
+    const contract = readOwnIfThere(place.contract);
+    const group = readOwnIfThere(place.group) || groupOf(machine, id);
+    const where = contract === null ? { group } : { manager: JSON.parse(contract) as ManagerContract };
+    const left = await endTask(id, where, this.#context);
+    if (left !== null) return `rehearsal ${id} cannot be ended: ${left}`;
+    await closeOutput(files, options.timers);
+    await removeScratch(options.roots, id);
+    await removePlace(place);
+    ports().forget(id);
+    return null;
+  }
+}
+
+const WITHDRAWN = 'it was withdrawn';
+const NO_VERDICT = 'it ended without a verdict';
+
+const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
+  refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
+
+const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
+
+/** The live build holds a range's only port, but that is free in a network of one's own. */
+const onlyPort = (range: PortRange | null): number | undefined =>
+  range !== null && range.fromPort === range.toPort ? range.fromPort : undefined;

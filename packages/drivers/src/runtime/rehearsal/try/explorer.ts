@@ -1,0 +1,131 @@
+import { spawn } from 'node:child_process';
+import { closeSync, constants, existsSync, fchmodSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { dirname, join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { systemTimers } from '@idunn/kernel';
+import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
+import { libc, runsBesideFirst } from '@idunn/kernel/ownership';
+import type { ObservedRun } from '@idunn/release';
+import { processIds } from '../../../system/linux/proc.ts';
+import { NO_REDIS } from '../start/empty-redis.ts';
+import { listeningSockets, openDecoys } from './network.ts';
+import type { ExplorerOrders, ExplorerResult } from './orders.ts';
+import { askPage, askPages, type ServiceAddress } from './pages.ts';
+import { watchWrites } from './written.ts';
+
+// Runs in a trial's sandbox, in the rehearser's place. It starts the app's programs and writes down what they do.
+
+const OUTPUT_CHARACTERS = 32_768;
+const LOOK_MS = 100;
+/** A port for metrics or a debugger may open shortly before the right one. A program without a port runs this long. */
+const GRACE_MS = 2_000;
+const NO_NETWORK = 'Error: this release command has no network, so no Redis. Let the service do that when it starts.';
+
+const [, , ordersFile = ''] = process.argv;
+const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as ExplorerOrders;
+const { trial } = orders;
+const isBeside = runsBesideFirst(orders);
+const givenPort = trial.port ?? orders.endpoint?.port ?? null;
+const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles[index] }));
+const runs: ObservedRun[] = [];
+
+const seenByDecoys = await openDecoys([givenPort], () => runs.at(-1)?.name ?? '');
+// As the first process, the app may listen already.
+const notTheApps = listeningSockets().flatMap(({ port }) => (isBeside && port === givenPort ? [] : port));
+const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
+const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
+
+const time = { ...systemTimers, monotonicMs: () => performance.now() };
+const waitedMs = watchCpuWait(time, () => processIds().filter((pid) => pid !== process.pid));
+/** A trial has a low priority, so time in which the app waits for CPU is not held against it. */
+const workedMs = (): number => performance.now() - waitedMs();
+
+await runEach('migration');
+const service = begin('service', { ...orders, name: 'service' });
+const untilMs = workedMs() + orders.timeoutMs;
+const at = await whereItAnswers();
+const processes = programs.filter(({ kind }) => kind === 'process');
+for (const one of processes) begin('process', one);
+const settled = pause(Math.max(0, ...processes.map(({ settleMs }) => settleMs)));
+const pages = at !== null && trial.speaksHttp ? await askPages(at, orders, untilMs + waitedMs()) : [];
+const ports = listening();
+await settled;
+await runEach('command');
+const { written, unseen } = await listWritten();
+const home = trial.places.find(({ place }) => place === 'home')?.path;
+if (runs.some(({ exitCode, output }) => exitCode && output.includes(`${home}/.cache`)))
+  written.push({ place: 'home', store: null, path: '', kind: 'directory', bytes: 0, existed: false });
+const explored: ExplorerResult = {
+  runs,
+  givenPort,
+  askedPort: at !== null && 'port' in at ? at.port : null,
+  listening: ports,
+  pages,
+  written,
+  ...seenByDecoys(),
+};
+explored.unseen.push(...unseen);
+writeFileSync(orders.result, JSON.stringify(explored), { mode: 0o600, flag: 'wx' });
+process.exit(0);
+
+function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof programs)[0], 'name' | 'argv' | 'cwd'>) {
+  const run: ObservedRun = { kind, name, end: 'running', exitCode: null, signal: null, output: '' };
+  // A fifo, as in a deployment: Node's own pipes are sockets, which a program cannot open as /dev/stdout.
+  const fifo = join(dirname(orders.result), `output-${runs.push(run)}`);
+  if (kind === 'service' && isBeside) return { run, ended: null, pid: 1 };
+  libc()?.mkfifo(fifo, 0o600);
+  const reader = new Socket({ fd: openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), writable: false });
+  reader.setEncoding('utf8').on('data', (text: string) => {
+    run.output += text;
+    // The first line goes whole, because a part of a secret could not be redacted.
+    if (run.output.length > OUTPUT_CHARACTERS) run.output = run.output.slice(-OUTPUT_CHARACTERS).replace(/.*\n?/, '');
+  });
+  const output = openSync(fifo, constants.O_WRONLY);
+  fchmodSync(output, 0o666);
+  const [file = '', ...args] = argv;
+  const env = (kind === 'migration' && trial.withoutRedis) || orders.environment;
+  const child = spawn(file, args, { cwd, env, stdio: ['ignore', output, output], detached: true });
+  closeSync(output);
+  const ended = new Promise((resolve) => {
+    child.on('error', ({ message }) => resolve(Object.assign(run, { end: 'not-started', output: message })));
+    child.on('exit', (exitCode, signal) => resolve(Object.assign(run, { end: 'exited', exitCode, signal })));
+  });
+  return { run, ended, pid: child.pid };
+}
+
+async function runEach(kind: ObservedRun['kind']): Promise<void> {
+  for (const one of programs.filter((program) => program.kind === kind)) {
+    const { run, ended, pid } = begin(kind, one);
+    const late = new Promise((resolve) =>
+      withoutWaiting(time, waitedMs).after(one.timeoutMs ?? 0, () => resolve('late')),
+    );
+    const isLate = (await Promise.race([ended, late])) === 'late';
+    if (run.exitCode && trial.withoutRedis && run.output.includes(NO_REDIS)) run.output += `\n${NO_NETWORK}\n`;
+    if (!isLate || pid === undefined) continue;
+    process.kill(-pid, 'SIGKILL');
+    await ended;
+    run.end = 'timed-out';
+  }
+}
+
+/** `null` if the service ends first, or has no port in time. */
+async function whereItAnswers(): Promise<ServiceAddress | null> {
+  const socketPath = trial.port === undefined ? orders.socket : null;
+  let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
+  for (; service.run.end === 'running' && workedMs() < untilMs; await pause(LOOK_MS)) {
+    if (socketPath !== null && existsSync(socketPath)) return { socketPath };
+    const open = listening().map(({ address, port }) => ({
+      host: address.replace(/^(0\.0\.0\.0|::)$/, '127.0.0.1'),
+      port,
+    }));
+    const given = open.find(({ port }) => port === givenPort);
+    if (given !== undefined) return given;
+    if (open.length > 0) patientMs = Math.min(patientMs, performance.now() + GRACE_MS);
+    if (performance.now() < patientMs) continue;
+    if (!trial.speaksHttp) return open[0] ?? null;
+    for (const other of open) if ((await askPage(other, '/', trial.headers)).status !== null) return other;
+    patientMs = Number.POSITIVE_INFINITY;
+  }
+  return null;
+}
