@@ -7,11 +7,11 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { dockerConfigOf, templateRequestIn } from '@idunn/config';
-import { findBubblewrap } from '@idunn/drivers';
 import { Compose, outlineProject, surveyProject } from '@idunn/drivers/compose';
 import { folderUse } from '@idunn/init';
 import * as kernel from '@idunn/kernel';
 import { createLocalReleaseService, loadFleet, type SourcePort, stagePaths, stagesDirectory } from '@idunn/release';
+import { findBubblewrap } from '@idunn/system';
 import { madeUp, type Template, templatesIn } from './lib/compose-templates.ts';
 
 const TARGET = 'template';

@@ -55,7 +55,7 @@ const ONE_PROCESS = [
   'workload',
 ].map((name) => `packages/${name}`);
 /** Packages whose tests start many of their programs. */
-const BUILT = ['drivers', 'replication', 'attendant', 'observer'].map((name) => `packages/${name}`);
+const BUILT = ['drivers', 'system', 'replication', 'attendant', 'observer'].map((name) => `packages/${name}`);
 /** Both at once. */
 const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 /** A job of its own, since it is among `EXCLUSIVE`. */

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import type { LaunchContract } from '@idunn/config';
-import { findBubblewrap } from '@idunn/drivers';
 import { Compose, type ComposeContext, loadProject, outlineProject, surveyProject } from '@idunn/drivers/compose';
 import { type Outcome, systemTimers } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
+import { findBubblewrap } from '@idunn/system';
 import { DOCKER_TOOLS } from '../../scripts/lib/docker-tools.mjs';
 import { NO_COMPOSE_HOST as skip } from './lib/compose-host.ts';
 

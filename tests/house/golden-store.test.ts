@@ -6,10 +6,11 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { RECORD_KINDS } from '@idunn/authority';
-import { BOOTSTRAP_KIND, SECRET_KINDS } from '@idunn/drivers';
+import { BOOTSTRAP_KIND } from '@idunn/drivers';
 import { openRecordStore, type RecordKind, type StoredRecord, systemClock } from '@idunn/kernel';
 import { OBSERVER_KINDS } from '@idunn/observer';
 import { AUTHORIZATION_KIND } from '@idunn/release';
+import { SECRET_KINDS } from '@idunn/system';
 import { ROOT } from './lib/repository.ts';
 
 // A golden store is the file that a released program left behind, gzipped. Format 1 comes from a fleet of a3f8b42 with

@@ -21,7 +21,8 @@ test('each way to open a handle is seen', () => {
 });
 
 /** The file of the questions, and the drivers that make identities of their own. */
-const DRIVERS = 'drivers/src/(?:runtime/(?:process|windows)|kubernetes/sets|build/bubblewrap|system/(?:helper|linux))/';
+const DRIVERS =
+  'drivers/src/(?:runtime/(?:process|windows)|kubernetes/sets|build/bubblewrap)/|system/src/(?:helper|linux)/';
 const MAY_OPEN = new RegExp(`^packages/(?:readiness/src/model/identity\\.ts|${DRIVERS}|simulator/)`);
 const FIELD = '(?:kind|pid|startTime|bootId|controlGroup|pidNamespace)';
 const OPENS = new RegExp(

@@ -9,7 +9,7 @@ test('only the sandbox builder knows the options of bubblewrap', () => {
     .filter(({ role, literals }) => role === 'product' && literals.some(({ text }) => BUBBLEWRAP_OPTION.test(text)))
     .map(({ path }) => path);
   assert.deepEqual(knowing.toSorted(), [
-    'packages/drivers/src/system/sandbox/mounts.ts',
-    'packages/drivers/src/system/sandbox/sandbox.ts',
+    'packages/system/src/sandbox/mounts.ts',
+    'packages/system/src/sandbox/sandbox.ts',
   ]);
 });

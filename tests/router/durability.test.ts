@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { lostBecause, stands } from '@idunn/drivers/testing';
 import { ask, contractOf, freePort, journalPath } from '@idunn/router/testing';
+import { lostBecause, stands } from '@idunn/system/testing';
 import { testedRouter } from './lib/program.ts';
 import { eventually, gone, type Rig, rig, value } from './lib/rig.ts';
 

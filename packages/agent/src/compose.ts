@@ -1,10 +1,10 @@
 import { homedir } from 'node:os';
 import { type AnyPlan, dockerConfigOf, isStaticPlan, plannedSecrets } from '@idunn/config';
-import { checkReadable, type Keyring } from '@idunn/drivers';
 import { type HostOptions, type LinuxDrivers, openHost, secretsOfProjects } from '@idunn/host';
 import { type KeyFile, type Outcome, ok, ownUser, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type AgentPorts, servePorts, type Welcome } from '@idunn/machine';
 import { localPackages, type ReleasePort } from '@idunn/release';
+import { checkReadable, type Keyring } from '@idunn/system';
 import { authorizedHost, createAuthorizer } from './authorizer.ts';
 import { Grants, holds } from './grants.ts';
 import { type AgentEnrolment, type AgentHome, nameOf } from './home.ts';

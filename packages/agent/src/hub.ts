@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { openKeyring } from '@idunn/drivers';
 import { type KeyFile, type Outcome, refusal, refused } from '@idunn/kernel';
 import { type DialHub, dialHub, type Greeting, joinHub } from '@idunn/machine';
+import { openKeyring } from '@idunn/system';
 import { type AgentEnrolment, type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 
 const CARDS_LIMIT = 32;

@@ -1,11 +1,11 @@
 // What an agent adds to the host's Compose projects.
 import { join } from 'node:path';
 import { PROJECT_STORE } from '@idunn/config';
-import type { DriverTrial } from '@idunn/drivers';
 import type { PortableHost } from '@idunn/host';
 import { type Outcome, ok, ownUser, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
 import type { AgentPorts } from '@idunn/machine';
+import type { DriverTrial } from '@idunn/system';
 import type { AgentHome } from './home.ts';
 import { setupPort } from './setup.ts';
 

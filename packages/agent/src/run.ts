@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { openKeyring } from '@idunn/drivers';
 import { type Outcome, ok, type Refusal, within } from '@idunn/kernel';
 import { boundedLog } from '@idunn/kernel/helper';
 import { type Callee, createResponder, readsOf } from '@idunn/machine';
+import { openKeyring } from '@idunn/system';
 import { composeAgent } from './compose.ts';
 import { takeSeat } from './control-socket.ts';
 import { type AgentHome, readEnrolment, writeEnrolment } from './home.ts';

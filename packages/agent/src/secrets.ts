@@ -1,6 +1,6 @@
-import { notSet, openBox, type StoredSecrets } from '@idunn/drivers';
 import { type KeyFile, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretsPort } from '@idunn/machine';
+import { notSet, openBox, type StoredSecrets } from '@idunn/system';
 
 /** The stored secrets that the daemon has sent. They stay in memory, because it sends them again before each use. */
 export function receiveSecrets({ record, signingKey }: KeyFile) {

@@ -1,8 +1,9 @@
 import { FALLBACK_RECIPE, hostKeyOf, type SourceFacts } from '@idunn/config';
-import type { GitSource, SecretSources } from '@idunn/drivers';
+import type { GitSource } from '@idunn/drivers';
 import { openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SourcePort } from '@idunn/release';
+import type { SecretSources } from '@idunn/system';
 import type { AgentHome } from './home.ts';
 
 const ACCESS_CODES = /^source-(?:access-denied|credential-invalid|host-key-)/;

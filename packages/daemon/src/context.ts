@@ -3,14 +3,7 @@ import { dirname, join } from 'node:path';
 import { RECORD_KINDS } from '@idunn/authority';
 import { OPERATOR_SOCKET } from '@idunn/client';
 import type { Directories, DirectoryOwner } from '@idunn/config';
-import {
-  BOOTSTRAP_KIND,
-  createSecretStore,
-  type Keyring,
-  openKeyring,
-  SECRET_KINDS,
-  type SecretStore,
-} from '@idunn/drivers';
+import { BOOTSTRAP_KIND } from '@idunn/drivers';
 import {
   type Clock,
   type Ids,
@@ -28,6 +21,7 @@ import {
 import { PathTrust } from '@idunn/kernel/ownership';
 import { REGION_RECORD_KINDS } from '@idunn/region/records';
 import { AUTHORIZATION_KIND } from '@idunn/release';
+import { createSecretStore, type Keyring, openKeyring, SECRET_KINDS, type SecretStore } from '@idunn/system';
 import type { Logger } from 'pino';
 import { TRIAL_KIND } from './backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from './build-secrets.ts';

@@ -14,17 +14,13 @@ import {
   serverStoreOf,
 } from '@idunn/config';
 import {
-  alsoRefused,
   type BootstrapCorrelator,
   CommitSubjects,
-  checkReadable,
   createBootstrapCorrelator,
   createObserverLink,
   type GitSource,
   type ObserverDriver,
   type Reading,
-  readSecret,
-  whyUnset,
 } from '@idunn/drivers';
 import { type HostOptions, linuxSystem, openClusterHost, openHost, openLinuxRuntime, openSource } from '@idunn/host';
 import { type Outcome, ok, refusal, refused, SMALL_HEAP } from '@idunn/kernel';
@@ -42,6 +38,7 @@ import {
   type ReleaseService,
   stagesDirectory,
 } from '@idunn/release';
+import { alsoRefused, checkReadable, readSecret, whyUnset } from '@idunn/system';
 import { admitDrivers } from './admit-drivers.ts';
 import { withBuildSecrets } from './build-secrets.ts';
 import { checkPlanInCluster } from './clusters/check-plan.ts';

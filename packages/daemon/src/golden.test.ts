@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { createSecretStore } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { unpackArchive } from '@idunn/host';
 import { type Digest, isDigest, ok, ownUser, randomIds, systemClock, systemTimers } from '@idunn/kernel';
@@ -18,6 +17,7 @@ import {
   stagePaths,
   stagesDirectory,
 } from '@idunn/release';
+import { createSecretStore } from '@idunn/system';
 import { pino } from 'pino';
 import { restoreFleet } from './backups/fleet-restore.ts';
 import { ALL_KINDS, openDaemonContext } from './context.ts';

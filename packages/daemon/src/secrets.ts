@@ -7,9 +7,9 @@ import {
   serverStoreOf,
   withCommandSecrets,
 } from '@idunn/config';
-import type { SecretChange } from '@idunn/drivers';
 import { isWildcardName } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
+import type { SecretChange } from '@idunn/system';
 import type { SecretParts } from './api/deps.ts';
 import type { DaemonContext } from './context.ts';
 import { WEBHOOK_SECRET } from './forge/forge.ts';

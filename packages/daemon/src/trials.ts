@@ -1,7 +1,7 @@
 import type { DoctorCheck } from '@idunn/client';
 import { buildsInContainers, compileRoute, type MachineManager, type RouteContract } from '@idunn/config';
-import type { DriverTrial } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
+import type { DriverTrial } from '@idunn/system';
 import type { DaemonContext } from './context.ts';
 import type { Hosts } from './machines/hosts.ts';
 import { unlessSilent } from './routes/checks.ts';

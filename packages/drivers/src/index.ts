@@ -25,14 +25,6 @@ export * from './state/postgres/index.ts';
 export * from './state/redis/index.ts';
 export * from './state/sqlite-lease/index.ts';
 export * from './state/store/index.ts';
-export { createBackground, type InBackground, inForeground } from './system/background/background.ts';
-export { gaugesFor } from './system/background/room.ts';
-export { type DiskContents, type DiskPlace, measureDisks } from './system/disk-contents.ts';
-export { type Headroom, measureHeadroom } from './system/headroom.ts';
-export * from './system/keys/keyring.ts';
-export { type MachineLoad, measureLoad } from './system/machine-load.ts';
-export { type AvailableMemory, availableMemory } from './system/memory.ts';
-export * from './system/secrets/index.ts';
 export * from './traffic/acme/index.ts';
 export * from './traffic/router/index.ts';
 export * from './traffic/sites/index.ts';
@@ -46,9 +38,34 @@ export type { ReaderAccount as Account } from './build/git/reader.ts';
 export { isRootUser } from './runtime/containers/image-user.ts';
 export type { ObserverDriver as ObserverLink } from './runtime/observer-link/observer-link.ts';
 export type * from './runtime/supervisor/manager.ts';
-export { findServersIn } from './system/installed-servers.ts';
-export type * from './system/trial.ts';
 export { routeCapabilities } from './traffic/proxies/capabilities.ts';
 export * from './traffic/proxies/directory.ts';
 export * from './traffic/proxies/dispatch.ts';
 export type * from './traffic/proxies/port.ts';
+
+// Released from here, before these names moved to `@idunn/system`.
+
+export {
+  checkReadable,
+  createSecretStore,
+  type DriverTrial,
+  decryptFor,
+  encryptFor,
+  type Keyring,
+  keyAnswer,
+  type ListedKey,
+  notSet,
+  openBox,
+  openKeyring,
+  publicSigner,
+  readSecret,
+  SECRET_KINDS,
+  type SealedBox,
+  type SecretChange,
+  type SecretSources,
+  type SecretStore,
+  type SecretStoreOptions,
+  type SecretValue,
+  type StoredSecrets,
+  sealBox,
+} from '@idunn/system';

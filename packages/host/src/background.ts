@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import type { AnyPlan } from '@idunn/config';
-import { createBackground, gaugesFor } from '@idunn/drivers';
 import { messageOf } from '@idunn/kernel';
 import type { ReleaseService } from '@idunn/release';
+import { createBackground, gaugesFor } from '@idunn/system';
 import type { HostOptions } from './options.ts';
 
 /** The folders of a first build do not exist yet, so their parents stand for their disks. */

@@ -3,9 +3,7 @@ import type { Plan, RouteContract, StateContract } from '@idunn/config';
 import type {
   AttendantDriver,
   BackupTrialRunner,
-  DriverTrial,
   FileServer,
-  Headroom,
   LiveTasks,
   LogReader,
   RouterDriver,
@@ -15,6 +13,7 @@ import type {
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { HostPort, ReleaseService, ToolProvider } from '@idunn/release';
+import type { DriverTrial, Headroom } from '@idunn/system';
 import type { HostAdoption } from './adopt/adoption.ts';
 import type { HostBackups } from './backups/port.ts';
 import type { HostDoctor } from './doctor/checks.ts';

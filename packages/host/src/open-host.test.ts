@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { createHostRunner, createProcessDriver, openKeyring } from '@idunn/drivers';
+import { createHostRunner, createProcessDriver } from '@idunn/drivers';
 import { ownUser, randomIds, systemClock, systemTimers as timers } from '@idunn/kernel';
+import { openKeyring } from '@idunn/system';
 import { openHost } from './open-host.ts';
 import type { HostOptions } from './options.ts';
 

@@ -4,10 +4,8 @@ import { inLocalContainer } from '@idunn/config';
 import {
   attendWatched,
   connectPrograms,
-  findServersIn,
   loginsOf,
   logReader,
-  measureHeadroom,
   placeSnapshot,
   programPorts,
   removeFleetGroups,
@@ -22,6 +20,8 @@ import {
   stagesDirectory,
   toolsDirectory,
 } from '@idunn/release';
+import { measureHeadroom } from '@idunn/system';
+import { findServersIn } from '@idunn/system/installed-servers';
 import { createAdoption } from './adopt/adoption.ts';
 import { openBackground } from './background.ts';
 import { openBackups } from './backups/backups.ts';

@@ -1,7 +1,8 @@
 import type { Directories, Fleet } from '@idunn/config';
-import type { Keyring, SecretSources, Whose, WorkloadDriverOptions } from '@idunn/drivers';
+import type { Whose, WorkloadDriverOptions } from '@idunn/drivers';
 import type { Clock, Ids, KeyFile, Timers } from '@idunn/kernel';
 import type { LocalReleaseOptions } from '@idunn/release';
+import type { Keyring, SecretSources } from '@idunn/system';
 
 /** The tables of fleet.toml or agent.toml that configure this machine's drivers. */
 export type HostSettings = Pick<Fleet, 'containers' | 'registry' | 'nomad' | 'checkers' | 'haproxy' | 'nginx'>;

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { leasePortContract } from '@idunn/authority/testing';
 import type { StateContract, StateStore } from '@idunn/config';
-import { createSqliteLease, deleteState, readSecret } from '@idunn/drivers';
+import { createSqliteLease, deleteState } from '@idunn/drivers';
 import { createKeyFile, holdLock, loadKeyFile, type Outcome, replaceFile, systemTimers } from '@idunn/kernel';
 import { makePrivate, PathTrust } from '@idunn/kernel/ownership';
+import { readSecret } from '@idunn/system';
 
 export const valueOf = <T>(outcome: Outcome<T>): T =>
   outcome.ok ? outcome.value : assert.fail(JSON.stringify(outcome));

@@ -17,13 +17,14 @@ const observer = 'packages/observer/src';
 const release = 'packages/release/src';
 const replication = 'packages/replication/src';
 const workload = 'packages/workload/src';
+const system = 'packages/system/src';
 const drivers = 'packages/drivers/src';
 
 export const EXCEPTIONS: readonly Exception[] = [
   { path: 'packages/agent/src/main.ts', rule: 'environment', because: 'is the program of the agent' },
   { path: `${daemon}/domains/authority.ts`, rule: 'write', because: 'appends [acme] to fleet.toml' },
   { path: `${daemon}/full-disk.ts`, rule: 'write', because: 'holds room for the daemon’s start' },
-  { path: `${drivers}/system/background/priority.ts`, rule: 'write', because: 'lowers priorities in /proc' },
+  { path: `${system}/background/priority.ts`, rule: 'write', because: 'lowers priorities in /proc' },
   { path: 'packages/agent/src/setup.ts', rule: 'write', because: 'makes the state root of a new service' },
   { path: 'packages/host/src/system/linux.ts', rule: 'write', because: 'makes the directories of the agent' },
   { path: 'packages/host/src/system/windows.ts', rule: 'write', because: 'makes the directories of the agent' },
@@ -126,7 +127,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${workload}/edge/machine.ts`, rule: 'timers', because: 'is the timers of a managed program' },
   { path: `${workload}/edge/program.ts`, rule: 'environment', because: 'is the environment of a managed program' },
   {
-    path: `${drivers}/system/linux/control-group.ts`,
+    path: `${system}/linux/control-group.ts`,
     rule: 'write',
     because: 'makes, fills and removes control groups',
   },
@@ -137,7 +138,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   { path: `${drivers}/runtime/process/exec/terminal.ts`, rule: 'write', because: 'is the terminal of a command' },
   { path: `${drivers}/runtime/process/death-pipe.ts`, rule: 'write', because: 'opens the fifo that tells a death' },
-  { path: `${drivers}/system/files.ts`, rule: 'write', because: 'keeps the files of activation directories' },
+  { path: `${system}/files.ts`, rule: 'write', because: 'keeps the files of activation directories' },
   {
     path: `${drivers}/runtime/process/digest-cache.ts`,
     rule: 'write',
@@ -159,7 +160,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/state/copy/clone.ts`, rule: 'write', because: 'copies a database by sharing its blocks' },
   { path: `${drivers}/state/copy/trial/copy-for-trial.ts`, rule: 'write', because: 'copies what a rehearsal needs' },
   { path: `${drivers}/state/copy/trial/mounter.ts`, rule: 'write', because: 'makes the layers of an overlay' },
-  { path: `${drivers}/system/sandbox/machine-overlays.ts`, rule: 'write', because: 'makes mount points' },
+  { path: `${system}/sandbox/machine-overlays.ts`, rule: 'write', because: 'makes mount points' },
   { path: `${drivers}/runtime/process/tasks/try-sandbox.ts`, rule: 'write', because: 'gives a sandbox its /tmp' },
   { path: `${drivers}/runtime/process/tasks/under-manager.ts`, rule: 'write', because: 'makes mount points' },
   {
@@ -248,9 +249,9 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/runtime/rehearsal/try/explorer.ts`, rule: 'wall-clock', because: 'limits its waits' },
   { path: `${drivers}/runtime/rehearsal/try/pages.ts`, rule: 'wall-clock', because: 'limits its requests' },
   { path: `${drivers}/runtime/rehearsal/start/place.ts`, rule: 'write', because: 'makes the places of rehearsals' },
-  { path: `${drivers}/system/user/shift.ts`, rule: 'write', because: 'moves owners into a container’s range' },
+  { path: `${system}/user/shift.ts`, rule: 'write', because: 'moves owners into a container’s range' },
   { path: `${drivers}/runtime/process/gate/in-container.ts`, rule: 'environment', because: 'finds its directory' },
-  { path: `${drivers}/system/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
+  { path: `${system}/user/tree.ts`, rule: 'write', because: 'gives trees that programs wrote to their users' },
   {
     path: `${drivers}/runtime/nomad/starter.ts`,
     rule: 'write',
@@ -290,11 +291,11 @@ export const EXCEPTIONS: readonly Exception[] = [
   { path: `${drivers}/runtime/logs/build-log.ts`, rule: 'write', because: 'keeps the output of builds' },
   { path: `${drivers}/runtime/systemd/journal.ts`, rule: 'write', because: 'copies the journal to logs' },
   {
-    path: `${drivers}/system/user/state-access.ts`,
+    path: `${system}/user/state-access.ts`,
     rule: 'write',
     because: 'gives states to their users, and takes them back',
   },
-  { path: `${drivers}/system/user/give.ts`, rule: 'write', because: 'gives activation directories to their users' },
+  { path: `${system}/user/give.ts`, rule: 'write', because: 'gives activation directories to their users' },
   {
     path: `${drivers}/runtime/activations/log-rotation.ts`,
     rule: 'write',
@@ -362,9 +363,9 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   { path: `${authority}/stops/write.ts`, rule: 'write', because: 'writes the records of freezes and holds' },
   { path: `${daemon}/context.ts`, rule: 'write', because: 'makes the directories of the fleet' },
-  { path: `${drivers}/system/keys/keyring.ts`, rule: 'write', because: 'makes the directory of the keys' },
+  { path: `${system}/keys/keyring.ts`, rule: 'write', because: 'makes the directory of the keys' },
   { path: `${daemon}/revocations.ts`, rule: 'write', because: 'keeps and forgets the copies of revocations' },
-  { path: `${drivers}/system/keys/signer-files.ts`, rule: 'write', because: 'deletes the signers that were replaced' },
+  { path: `${system}/keys/signer-files.ts`, rule: 'write', because: 'deletes the signers that were replaced' },
   { path: `${daemon}/main.ts`, rule: 'environment', because: 'is the program of the daemon' },
   { path: `${daemon}/main.ts`, rule: 'write', because: 'says its last words before it ends' },
   { path: `${daemon}/observer/installed-program.ts`, rule: 'write', because: 'installs the bytes of the observer' },

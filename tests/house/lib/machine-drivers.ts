@@ -1,12 +1,12 @@
 import type { Repository, SourceFile } from './repository.ts';
 
 const DAEMON = 'packages/daemon/src/';
-const DRIVERS = 'packages/drivers/src/';
 
 /** The folders of the drivers that touch one machine. */
-const MACHINE = /^(?:runtime|state|traffic|system|build)\//;
+const MACHINE = /^packages\/(?:drivers\/src\/(?:runtime|state|traffic|build)|system)\//;
 /** Those among them that serve the whole fleet. */
-const FLEET = /^(?:build\/(?:git|registry)|system\/(?:secrets|keys)|runtime\/observer-link|traffic\/acme\/lego)\//;
+const FLEET =
+  /\/(?:build\/(?:git|registry)|system\/src\/(?:secrets|keys)|runtime\/observer-link|traffic\/acme\/lego)\//;
 
 /** Constants and functions of the drivers that touch nothing. */
 const PURE: ReadonlySet<string> = new Set([
@@ -33,23 +33,23 @@ const PURE: ReadonlySet<string> = new Set([
 /** Each use of a machine driver in a package other than `host`, as `FILE NAME`. A type is no use. */
 export function machineDriverUses(repository: Repository): readonly string[] {
   const files = [...repository.files.values()].filter(({ role }) => role === 'product');
-  const ofMachine = files.filter(({ path }) => path.startsWith(DRIVERS) && isOfMachine(path.slice(DRIVERS.length)));
+  const ofMachine = files.filter(({ path }) => isOfMachine(path));
   const names = new Set(ofMachine.flatMap(exportedValues).filter((name) => !PURE.has(name)));
-  const entries = repository.rooms.get('drivers')?.exports ?? {};
   const isMachineEntry = (specifier: string): boolean => {
-    const entry = entries[specifier.replace('@idunn/drivers', '.')];
+    const [, room = '', ...door] = specifier.split('/');
+    const entry = repository.rooms.get(room)?.exports?.[['.', ...door].join('/')];
     const source = (typeof entry === 'object' ? entry['source'] : entry)?.replace('./src/', '') ?? '';
-    return !source.includes('/') || isOfMachine(source);
+    return !source.includes('/') || isOfMachine(`packages/${room}/src/${source}`);
   };
   const usesIn = ({ imports }: SourceFile): readonly string[] =>
     imports.flatMap(({ specifier, clause }) => {
-      if (!specifier.startsWith('@idunn/drivers') || /^\s*type\b/.test(clause)) return [];
+      if (!/^@idunn\/(?:drivers|system)/.test(specifier) || /^\s*type\b/.test(clause)) return [];
       // Without a list of names, the import takes all of the module.
       if (!clause.includes('{')) return isMachineEntry(specifier) ? [specifier] : [];
       return [...clause.matchAll(/[{,]\s*(\w+)/g)].flatMap(([, name = '']) => (names.has(name) ? [name] : []));
     });
   return files
-    .filter(({ path }) => /^packages\/(?!drivers\/|host\/)/.test(path))
+    .filter(({ path }) => /^packages\/(?!drivers\/|system\/|host\/)/.test(path))
     .flatMap((file) => [...new Set(usesIn(file))].map((use) => `${file.path} ${use}`))
     .toSorted();
 }

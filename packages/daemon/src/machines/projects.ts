@@ -1,10 +1,10 @@
 // The daemon's access to the Compose projects on machines with an agent.
 import { MachineSilent } from '@idunn/authority';
 import { type AnyPlan, refusedCell } from '@idunn/config';
-import type { DriverTrial } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AgentProjects, RemotePorts } from '@idunn/machine';
 import type { CommitReader, OtherMachine } from '@idunn/release';
+import type { DriverTrial } from '@idunn/system';
 import type { DaemonContext } from '../context.ts';
 import type { Agents } from './agents.ts';
 import { packerOf } from './commits.ts';

@@ -1,7 +1,7 @@
 import { MachineSilent } from '@idunn/authority';
-import { sealBox } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import type { SealSecret } from '@idunn/machine';
+import { sealBox } from '@idunn/system';
 import type { DaemonContext } from '../context.ts';
 
 /** Encrypts stored secrets to the key that a machine joined with. The connection may be unencrypted. */

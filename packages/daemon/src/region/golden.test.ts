@@ -6,7 +6,6 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { ReleaseRecord } from '@idunn/authority';
 import { mustSee } from '@idunn/authority/testing';
-import { openKeyring } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_APP_RELEASES, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { absent, type Shape, seen } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
@@ -27,6 +26,7 @@ import {
 import { releaseDirectory } from '@idunn/release';
 import { PACKAGE_KEYS } from '@idunn/replication/packages';
 import { CopyingMachine, fetchManifest, importSecrets } from '@idunn/replication/testing';
+import { openKeyring } from '@idunn/system';
 import { digestsIn, goldenFile, NOTES_STORES, notesAfter, notesIn } from '../testing/golden.ts';
 import { PackageMachines } from '../testing/package-machines.ts';
 import type { RegionDeps } from './membership.ts';

@@ -6,11 +6,11 @@ import {
   parseImageName,
   registryLogin,
 } from '@idunn/config';
-import type { SecretSources } from '@idunn/drivers';
 import type { RegistryAccess } from '@idunn/drivers/registry';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { engineSocket } from '@idunn/kernel/dockerfile';
 import { type ImageFacts, type ImagePort, type ImageRepository, imageFactsOf } from '@idunn/release';
+import type { SecretSources } from '@idunn/system';
 import type { DaemonContext } from '../context.ts';
 
 type ImageAccess = Omit<RegistryAccess, 'access'> & { readonly socket: string };

@@ -1,9 +1,9 @@
 import { deleteRecords, type RemovalPort, recordsOf, stopFile } from '@idunn/authority';
 import { hasDynamicUser, podContractOf } from '@idunn/config';
-import { SECRET_KINDS } from '@idunn/drivers';
 import type { TargetFiles } from '@idunn/host';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { SECRET_KINDS } from '@idunn/system';
 import { removeCertificates } from '../certificates/removal.ts';
 import { DAEMON_KINDS, type DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';

@@ -1,4 +1,5 @@
-import type { Headroom, Sleep } from '@idunn/drivers';
+import type { Sleep } from '@idunn/drivers';
+import type { Headroom } from '@idunn/system';
 
 export type SleepPhase = Sleep['phase'];
 

@@ -1,6 +1,7 @@
 import type { ServingTarget } from '@idunn/authority';
-import { type Headroom, type RouteMetrics, type Sleep, WAKE_MS } from '@idunn/drivers';
+import { type RouteMetrics, type Sleep, WAKE_MS } from '@idunn/drivers';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
+import type { Headroom } from '@idunn/system';
 import { decideSleep, isOver, neededBy, type ServiceAtLook, type SleepPhase, type SleepRelations } from './decide.ts';
 
 /** No event reports that a request has ended, or that a restart has stalled. */

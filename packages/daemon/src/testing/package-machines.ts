@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, SAMPLE_BUILD } from '@idunn/authority/testing';
-import { createAcmeDriver, createGitSource, readSecret } from '@idunn/drivers';
+import { createAcmeDriver, createGitSource } from '@idunn/drivers';
 import {
   type Digest,
   digestBytes,
@@ -36,6 +36,7 @@ import {
   packagedIn,
   writeRegionKey,
 } from '@idunn/replication/packages';
+import { readSecret } from '@idunn/system';
 import { pino } from 'pino';
 import { type DaemonContext, openDaemonContext } from '../context.ts';
 import { admitBindings } from '../fleet/admit-bindings.ts';

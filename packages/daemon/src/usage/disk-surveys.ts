@@ -1,7 +1,7 @@
 import { MachineSilent } from '@idunn/authority';
 import type { DeepReadonly, MachineDisks } from '@idunn/client';
-import type { DiskContents } from '@idunn/drivers';
 import { type Clock, messageOf, type Timers, within } from '@idunn/kernel';
+import type { DiskContents } from '@idunn/system';
 
 /** While somebody keeps asking, a machine measures for at most a twentieth of the time. */
 const REST = { leastMs: 60_000, factor: 20, afterFailureMs: 10_000 };

@@ -1,7 +1,7 @@
 import { MachineSilent } from '@idunn/authority';
 import type { MachineHistory } from '@idunn/client';
-import type { MachineLoad } from '@idunn/drivers';
 import type { Clock } from '@idunn/kernel';
+import type { MachineLoad } from '@idunn/system';
 import { figuresOf, merged, type Sample } from './sample.ts';
 import type { UsageRange, UsageStore } from './store.ts';
 

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { DiskContents, MachineLoad } from '@idunn/drivers';
+import type { DiskContents, MachineLoad } from '@idunn/system';
 import { DiskSurveys } from './disk-surveys.ts';
 import { MachineSampler } from './machine-sampler.ts';
 import { UsageStore } from './store.ts';

@@ -1,5 +1,5 @@
 import { type EngineEvent, type IncidentCode, type WatchPort, WHOLE_FLEET } from '@idunn/authority';
-import type { Headroom } from '@idunn/drivers';
+import type { Headroom } from '@idunn/system';
 import type { ApiParts } from '../api/deps.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { Drivers } from '../drivers.ts';

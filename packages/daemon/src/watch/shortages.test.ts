@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { Headroom } from '@idunn/drivers';
 import { FakeTime } from '@idunn/kernel/testing';
+import type { Headroom } from '@idunn/system';
 import { LOOK_MS, shortagesOf, watchShortages } from './shortages.ts';
 
 const GIB = 1_024 ** 3;

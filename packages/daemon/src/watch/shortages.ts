@@ -1,7 +1,7 @@
 import type { IncidentCode } from '@idunn/authority';
 import { bytes } from '@idunn/client/words';
-import type { Headroom } from '@idunn/drivers';
 import { pause, type Timers, within } from '@idunn/kernel';
+import type { Headroom } from '@idunn/system';
 
 export const LOOK_MS = 10_000;
 /** A large disk is low only at `always`, because a tenth of it lasts long. */

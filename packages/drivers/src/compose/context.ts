@@ -1,8 +1,7 @@
 import type { Directories, LaunchContract } from '@idunn/config';
 import type { Clock, Digest, Ids, Timers } from '@idunn/kernel';
+import type { InBackground, SecretSources } from '@idunn/system';
 import type { ContainerEngine } from '../runtime/containers/engine.ts';
-import type { InBackground } from '../system/background/background.ts';
-import type { SecretSources } from '../system/secrets/gather.ts';
 import type { Compose } from './program.ts';
 
 /** What every part of the Compose driver needs of its machine. */

@@ -20,5 +20,4 @@ export { leaseMove, type PostgresSite, postgresSite } from '../state/postgres/te
 export { POSTGRES_SITUATIONS } from '../state/postgres/testing/situations.ts';
 export { catalogSchema } from '../state/server/catalog.ts';
 export type { Situation } from '../state/store/testing/situations.ts';
-export { lostBecause, stands } from '../system/helper/testing/stands.ts';
 export { GOLDEN_APP, GOLDEN_APP_RELEASES, GOLDEN_DATA_RELEASES, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';

@@ -8,11 +8,8 @@ import {
   type BackupDriver,
   type BackupManifest,
   backupAt,
-  checkReadable,
   createBackupDriver,
   fileNameOf,
-  type InBackground,
-  inForeground,
   keepUploadedBackup,
   listBackups,
   otherDatabases,
@@ -26,6 +23,7 @@ import {
   type TakeRequest,
 } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { checkReadable, type InBackground, inForeground } from '@idunn/system';
 import { type HostOptions } from '../options.ts';
 import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';
 

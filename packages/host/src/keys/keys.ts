@@ -1,5 +1,5 @@
-import { type Keyring, keyAnswer, type ListedKey } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
+import { type Keyring, keyAnswer, type ListedKey } from '@idunn/system';
 
 /** The service signers of the targets on one machine. Only their public halves leave it. */
 export interface HostKeys {

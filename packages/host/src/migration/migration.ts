@@ -1,12 +1,7 @@
 import { join } from 'node:path';
-import {
-  type BackupDriver,
-  createMigrationDriver,
-  type InBackground,
-  type ServerStores,
-  type SqliteLease,
-} from '@idunn/drivers';
+import { type BackupDriver, createMigrationDriver, type ServerStores, type SqliteLease } from '@idunn/drivers';
 import type { ReleasePort } from '@idunn/release';
+import type { InBackground } from '@idunn/system';
 import { directoryFinder } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';

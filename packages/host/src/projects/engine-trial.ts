@@ -1,5 +1,5 @@
 // Whether this machine can run Compose projects. `doctor` shows the answer, and no project starts without a good one.
-import type { DriverTrial } from '@idunn/drivers';
+import type { DriverTrial } from '@idunn/system';
 import type { Projects } from './projects.ts';
 
 export interface EngineFacts {

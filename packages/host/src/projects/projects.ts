@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { visitorProgram } from '@idunn/attendant';
 import { dockerConfigOf } from '@idunn/config';
-import { findBubblewrap, type InBackground } from '@idunn/drivers';
 import type * as ComposeDriver from '@idunn/drivers/compose';
 import { releaseDirectory } from '@idunn/release';
+import { findBubblewrap, type InBackground } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 
 export interface LoadedProjects {

@@ -1,5 +1,5 @@
 import type { AnyPlan } from '@idunn/config';
-import { createSandboxFinder, findBubblewrap, publicSigner, withBuildLogs } from '@idunn/drivers';
+import { withBuildLogs } from '@idunn/drivers';
 import { type Clock, type Digest, type Outcome, ok, ownUser, unknown } from '@idunn/kernel';
 import {
   createDigestMemo,
@@ -11,6 +11,7 @@ import {
   loadReleaseMover,
   type ReleaseService,
 } from '@idunn/release';
+import { createSandboxFinder, findBubblewrap, publicSigner } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { Runtime } from '../runtime/port.ts';
 import { withArchitecture } from './architecture.ts';

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { createGitSource, type GitSource, type GitSourceOptions, readSecret } from '@idunn/drivers';
+import { createGitSource, type GitSource, type GitSourceOptions } from '@idunn/drivers';
 import { removeTree } from '@idunn/kernel/ownership';
 import { stagesDirectory } from '@idunn/release';
+import { readSecret } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { HostSystem } from '../system/port.ts';
 

@@ -1,6 +1,7 @@
 import type { RouteContract } from '@idunn/config';
-import type { AccessBatches, AccessChoice, AcmeDriver, DriverTrial, RouteSettings } from '@idunn/drivers';
+import type { AccessBatches, AccessChoice, AcmeDriver, RouteSettings } from '@idunn/drivers';
 import type { Digest, Outcome, SealedBox } from '@idunn/kernel';
+import type { DriverTrial } from '@idunn/system';
 import type { HostCheck } from '../doctor/checks.ts';
 
 /** Reads what carries a machine's traffic. It changes nothing. */

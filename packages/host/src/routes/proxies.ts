@@ -3,7 +3,6 @@ import { haproxyOf, NGINX_DEFAULTS, type RouteContract } from '@idunn/config';
 import {
   carrierFor,
   createRouteDispatch,
-  type DriverTrial,
   makeProxyDirectory,
   type ProxyDriver,
   type ProxyName,
@@ -12,6 +11,7 @@ import {
   usedProxies,
 } from '@idunn/drivers';
 import type { Timers } from '@idunn/kernel';
+import type { DriverTrial } from '@idunn/system';
 import type { HostOptions, HostSettings } from '../options.ts';
 
 /** Each method imports its driver when it is called, so a fleet without that proxy loads none of it. */

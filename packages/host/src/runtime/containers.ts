@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { dockerConfigOf, type ImageProgram } from '@idunn/config';
-import type { DriverTrial, ProcessManager } from '@idunn/drivers';
+import type { ProcessManager } from '@idunn/drivers';
 import type { ContainerWrites, ReleaseImages } from '@idunn/drivers/containers';
 import { type Outcome, ok } from '@idunn/kernel';
 import { releaseDirectory } from '@idunn/release';
+import type { DriverTrial } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 
 /** The container engine of this machine. Its driver is loaded at the first use. */

@@ -6,15 +6,14 @@ import {
   createHostRunner,
   createProcessDriver,
   createRunner,
-  createSandboxFinder,
   delegatedGroup,
-  findBubblewrap,
   moveToScope,
   type ProcessDriver,
   tryCopySandbox,
   trySandbox,
   whyNotIsolated,
 } from '@idunn/drivers';
+import { createSandboxFinder, findBubblewrap } from '@idunn/system';
 import { createContainers, machineLogin } from './containers.ts';
 import { createManagers } from './managers.ts';
 import type { LinuxDrivers, Runtime, RuntimeContext } from './port.ts';

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { type MachineManager, nomadSettingsOf } from '@idunn/config';
-import type { DriverTrial, Managers, ProcessManager } from '@idunn/drivers';
+import type { Managers, ProcessManager } from '@idunn/drivers';
 import { ok, refusal, refused } from '@idunn/kernel';
+import type { DriverTrial } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { Containers } from './containers.ts';
 

@@ -2,8 +2,6 @@ import type { Directories, MachineManager, Plan } from '@idunn/config';
 import type {
   BubblewrapRunnerOptions,
   CopySandbox,
-  DriverTrial,
-  FindSandbox,
   ProcessDriver,
   SandboxAbilities,
   SqliteLease,
@@ -12,6 +10,7 @@ import type {
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { DigestMemo, LocalReleaseOptions, RunnerPort } from '@idunn/release';
+import type { DriverTrial, FindSandbox } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from '../projects/projects.ts';
 import type { Containers } from './containers.ts';

@@ -1,8 +1,9 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Directories } from '@idunn/config';
-import { type DiskPlace, gitCachesOf, measureDisks } from '@idunn/drivers';
+import { gitCachesOf } from '@idunn/drivers';
 import { buildDirectories, foldersInRoots, toolsDirectory } from '@idunn/release';
+import { type DiskPlace, measureDisks } from '@idunn/system';
 import { backupDirectory } from '../backups/backups.ts';
 import type { Projects } from '../projects/projects.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';

@@ -1,9 +1,10 @@
 import type { AnyPlan, LaunchContract, MachineManager, StateContract } from '@idunn/config';
-import type { DiskContents, DriverTrial, Headroom, MachineLoad, TreeUsage } from '@idunn/drivers';
+import type { TreeUsage } from '@idunn/drivers';
 import type { ContainerWrites } from '@idunn/drivers/containers';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
 import type { ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
+import type { DiskContents, DriverTrial, Headroom, MachineLoad } from '@idunn/system';
 import type { HostCheck } from '../doctor/checks.ts';
 
 export interface HostAuditRequest {

@@ -1,7 +1,8 @@
 import type { RoutePort } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
-import { probeRedisWrites, type RedisWrites, readSecret } from '@idunn/drivers';
+import { probeRedisWrites, type RedisWrites } from '@idunn/drivers';
 import { type Evidence, SERVER_PASSWORD, unknown } from '@idunn/kernel';
+import { readSecret } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 
 /** Asks the Redis or Valkey of this plan whether it takes writes. */

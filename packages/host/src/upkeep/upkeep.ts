@@ -5,8 +5,6 @@ import {
   type AttendantDriver,
   gitCachesOf,
   grantFile,
-  measureHeadroom,
-  measureLoad,
   removeActivations,
   type ServerStores,
   type SqliteLease,
@@ -17,6 +15,7 @@ import {
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
+import { measureHeadroom, measureLoad } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';
 import type { Runtime } from '../runtime/port.ts';

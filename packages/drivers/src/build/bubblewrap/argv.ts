@@ -1,7 +1,17 @@
-import type { Shown } from '../../system/sandbox/mounts.ts';
-import { emptied, type Mount, OWN_PROC_AND_DEV, readOnly, writable } from '../../system/sandbox/mounts.ts';
-import { MADE_FILES, PLACES, STEP_USER } from '../../system/sandbox/places.ts';
-import { NO_CAPABILITIES, type Sandbox, TO_CHANGE_USER } from '../../system/sandbox/sandbox.ts';
+import {
+  emptied,
+  MADE_FILES,
+  type Mount,
+  NO_CAPABILITIES,
+  OWN_PROC_AND_DEV,
+  PLACES,
+  readOnly,
+  type Sandbox,
+  type Shown,
+  STEP_USER,
+  TO_CHANGE_USER,
+  writable,
+} from '@idunn/system';
 
 /** Descriptors that bubblewrap is started with, beyond the standard three. */
 export const DESCRIPTORS = { words: 3, status: 4, seccomp: 5, made: 6 } as const;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { digestBytes, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { createContractChecker, createWorkbench, releaseDirectory } from '@idunn/release';
-import { findBubblewrap } from '../../system/sandbox/find.ts';
+import { findBubblewrap } from '@idunn/system';
 import { createBubblewrapRunner } from './runner.ts';
 
 const top = await mkdtemp(join(tmpdir(), 'checker ä-'));

@@ -5,15 +5,16 @@ import { type Outcome, ok, type Timers } from '@idunn/kernel';
 import type { StageId } from '@idunn/release';
 import {
   bornInside,
+  dropLimits,
   findGroupRoom,
   type Hierarchy,
+  holdLimits,
   killGroup,
   makeGroup,
   parseHierarchies,
   removeGroup,
   whenEmpty,
-} from '../../system/linux/control-group.ts';
-import { dropLimits, holdLimits } from '../../system/linux/limits.ts';
+} from '@idunn/system';
 import { END_LIMIT_MS } from './init-process.ts';
 
 /** Where this machine allows the control groups of steps to be created. Probed once. */

@@ -2,8 +2,8 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, parseJsonOrNull, type Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
+import { identify, ownStandpoint, type Standpoint, signal, vital } from '@idunn/system';
 import { z } from 'zod';
-import { identify, ownStandpoint, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
 
 /** The file that identifies the running sandbox's first process. It is outside the tree, where no step can reach it. */
 const RECORD = 'sandbox';

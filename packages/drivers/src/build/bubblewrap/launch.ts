@@ -1,9 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { backgroundWork, onlyThese, withNothing } from '@idunn/kernel/helper';
-import { outsideProfile } from '../../system/sandbox/apparmor.ts';
-import { MADE_FILES } from '../../system/sandbox/places.ts';
-import { sandboxArguments } from '../../system/sandbox/sandbox.ts';
+import { MADE_FILES, outsideProfile, sandboxArguments } from '@idunn/system';
 import { becomeNobody, DESCRIPTORS, type Privilege, type SandboxContext, stepSandbox } from './argv.ts';
 import type { StepGroup } from './group.ts';
 import { readStatus, type SandboxStatus } from './status.ts';

@@ -1,7 +1,7 @@
 import { lchownSync, lstatSync, readdirSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
 import { giveWay, type RunRequest } from '@idunn/release';
-import { STEP_USER } from '../../system/sandbox/places.ts';
+import { STEP_USER } from '@idunn/system';
 import type { StepUser } from '../runner/step-user.ts';
 
 /** A tool's cache begins at most this deep, as in `.local/share/pnpm/store`. */

@@ -1,7 +1,7 @@
 import type { BubblewrapGrant } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { stagePaths } from '@idunn/release';
-import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
+import { type Bubblewrap, pathOf } from '@idunn/system';
 import { stepMark } from '../runner/environment.ts';
 import { endLeftovers } from '../runner/leftovers.ts';
 import type { RunnerOf } from '../runner/runner.ts';

@@ -1,9 +1,7 @@
 import { text } from 'node:stream/consumers';
 import type { StepLimits } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
-import { whyUnable } from '../../system/sandbox/unable.ts';
-import { systemView } from '../../system/sandbox/view.ts';
+import { type Bubblewrap, pathOf, systemView, whyUnable } from '@idunn/system';
 import { exitOf } from '../runner/confinement.ts';
 import type { Privilege } from './argv.ts';
 import { findGroupDeps, StepGroup } from './group.ts';

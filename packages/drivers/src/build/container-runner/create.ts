@@ -1,7 +1,7 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
+import { processesOfContainer } from '@idunn/system';
 import type { ContainerEngine, ContainerSpec } from '../../runtime/containers/index.ts';
-import { processesOfContainer } from '../../system/background/priority.ts';
 
 const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirectory, placePrivate, removeEmpty, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, placePrivate, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 
 /** A directory and a file in a stage, both empty. They are made before the container and removed after it. */
 type StageRecord = Readonly<Record<'directory' | 'file', string>>;

@@ -1,12 +1,8 @@
 import { join, relative } from 'node:path';
 import type { ContainerGrant } from '@idunn/config';
+import { covers, groupsOf, KILLED_FIRST, PLACES, type Shown } from '@idunn/system';
 import { type ContainerSpec, confined } from '../../runtime/containers/index.ts';
 import { ownNode } from '../../runtime/containers/own-node.ts';
-import { KILLED_FIRST } from '../../system/background/priority.ts';
-import { groupsOf } from '../../system/linux/devices.ts';
-import type { Shown } from '../../system/sandbox/mounts.ts';
-import { PLACES } from '../../system/sandbox/places.ts';
-import { covers } from '../../system/sandbox/view.ts';
 import { egressShown, throughEgress } from '../bubblewrap/egress/inside.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { environmentInside, limitsBeside } from '../runner/confined.ts';

@@ -1,7 +1,7 @@
 import type { ContainerGrant, DockerfileGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { STEP_USER } from '@idunn/system';
 import { ContainerEngine, type ContainerSpec } from '../../runtime/containers/index.ts';
-import { STEP_USER } from '../../system/sandbox/places.ts';
 import { type Egress, openEgress } from '../bubblewrap/egress/proxy.ts';
 import { startBuild } from '../dockerfile/build.ts';
 import { removeLayers } from '../dockerfile/layers.ts';

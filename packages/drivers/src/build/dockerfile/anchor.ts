@@ -1,9 +1,9 @@
 import type { DockerfileGrant } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { MOST_LIMIT_FACTOR } from '@idunn/kernel/helper';
+import { STEP_USER } from '@idunn/system';
 import { type ContainerEngine, confined } from '../../runtime/containers/index.ts';
 import { emptyImage, ownNode } from '../../runtime/containers/own-node.ts';
-import { STEP_USER } from '../../system/sandbox/places.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import { addToBackground, createLimited } from '../container-runner/create.ts';
 import { forwarderIn } from '../container-runner/spec.ts';

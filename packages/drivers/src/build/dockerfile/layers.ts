@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { writeDurably } from '@idunn/release';
+import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ContainerEngine } from '../../runtime/containers/engine.ts';
 import { call, textOf } from '../../runtime/containers/http.ts';
-import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
 
 export const BUILD_LABEL = 'idunn.build';
 /** Overrides a base image's label, by which Compose would take a preview's build for a project's container. */

@@ -1,7 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { lacks, MAY } from '../../system/user/modes.ts';
+import { lacks, MAY } from '@idunn/system';
 import type { ReaderAccount } from './reader.ts';
 
 /** The parts of a repository that git reads to serve its objects. */

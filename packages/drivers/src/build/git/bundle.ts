@@ -2,7 +2,7 @@ import { createWriteStream } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok } from '@idunn/kernel';
-import { unlinkIfThere } from '../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import type { Repository } from './objects.ts';
 import { HEAD, unreachable } from './origin.ts';
 

@@ -1,4 +1,4 @@
-import { keepNewest } from '../../system/keep-newest.ts';
+import { keepNewest } from '@idunn/system';
 import { type CommitObjects, isAncestor, type Repository } from './objects.ts';
 
 /** Maximum number of minimum revisions with a cached descendant. The oldest are evicted. */

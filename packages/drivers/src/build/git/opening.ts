@@ -1,6 +1,5 @@
-import { emptied, readOnly, WHOLE_MACHINE, writable } from '../../system/sandbox/mounts.ts';
-import { sandboxCommand, TO_CHANGE_USER } from '../../system/sandbox/sandbox.ts';
-import { userWords } from '../../system/user/setpriv.ts';
+import { emptied, readOnly, sandboxCommand, TO_CHANGE_USER, WHOLE_MACHINE, writable } from '@idunn/system';
+import { userWords } from '@idunn/system/user/setpriv';
 import type { ReaderAccount } from './reader.ts';
 
 /** A directory exposed to the reader below a directory that it cannot enter. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import type { OriginAccess } from '@idunn/release';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 import { bench, codeOf, valueOf } from './testing/bench.ts';
 import { keyPair, NO_SSHD, smartServer, sshServer } from './testing/git-servers.ts';
 import { certificates } from './testing/https-origin.ts';

@@ -3,7 +3,7 @@ import { PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { SourceRequest } from '@idunn/release';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { Git } from './process.ts';
 import { PushRoom } from './push-room.ts';
 import { PushStore } from './push-store.ts';

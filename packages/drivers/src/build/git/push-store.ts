@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { decodeJson } from '@idunn/kernel/text';
+import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '../../system/files.ts';
 
 const INDEX = 'index.json';
 const commitId = z.string().regex(/^[0-9a-f]{40}(?:[0-9a-f]{24})?$/);

@@ -4,7 +4,7 @@ import { PUSHED_ORIGIN } from '@idunn/config';
 import { digestJson, type Outcome, ok } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { namesIn, placePrivate, readIfThere, unlinkIfThere } from '../../system/files.ts';
+import { namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { makeCache } from './cache.ts';
 import { formatOf, type Repository } from './objects.ts';
 import { unreachable, withdrawn } from './origin.ts';

@@ -15,9 +15,8 @@ import {
   treeIdOf,
   verifiedTreeDigest,
 } from '@idunn/release';
-import { unlinkIfThere } from '../../system/files.ts';
-import { keepNewest } from '../../system/keep-newest.ts';
-import { type Bubblewrap, pathOf } from '../../system/sandbox/find.ts';
+import { type Bubblewrap, keepNewest, pathOf } from '@idunn/system';
+import { unlinkIfThere } from '@idunn/system/files';
 import { EndedEarly } from './batch.ts';
 import { writeBundle } from './bundle.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';

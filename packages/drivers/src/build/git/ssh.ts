@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { hostKeyOf, type SshOrigin } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, placePrivate } from '../../system/files.ts';
+import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { unreachable } from './origin.ts';
 import { type PrivateKey, readPrivateKey } from './private-key.ts';
 import { complaintOf, type Visit } from './remote.ts';

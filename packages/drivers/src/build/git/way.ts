@@ -1,7 +1,7 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ON_WINDOWS, type Outcome, ok } from '@idunn/kernel';
-import { isClosed } from '../../system/user/modes.ts';
+import { isClosed } from '@idunn/system';
 import { closedTo, foreign, READ_PARTS, unreadableIn } from './barred.ts';
 import { transportOf } from './command.ts';
 import type { Way } from './opening.ts';

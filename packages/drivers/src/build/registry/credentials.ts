@@ -4,8 +4,8 @@ import type { SecretGrant } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { bareLine } from '@idunn/kernel/text';
 import { jsonOf } from '@idunn/release';
+import { readSecret, type SecretSources } from '@idunn/system';
 import { z } from 'zod';
-import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
 import { RegistryFault } from './fault.ts';
 
 const text = z.string().optional();

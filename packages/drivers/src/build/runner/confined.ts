@@ -1,5 +1,5 @@
 import type { ConfinedGrant, StepLimits } from '@idunn/config';
-import { PLACES, STEP_USER } from '../../system/sandbox/places.ts';
+import { PLACES, STEP_USER } from '@idunn/system';
 import { egressEnvironment } from '../bubblewrap/egress/inside.ts';
 import { giveHome, giveToSteps, showToSteps } from '../bubblewrap/ownership.ts';
 import type { StepContext } from './confinement.ts';

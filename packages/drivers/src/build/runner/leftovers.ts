@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { processIds, readStat } from '../../system/linux/proc.ts';
+import { processIds, readStat } from '@idunn/system/linux/proc';
 
 const ROUNDS_LIMIT = 50;
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { valuesOf } from '@idunn/system/testing';
 import { redactorOf } from '../../runtime/activations/log-file.ts';
-import { valuesOf } from '../../system/secrets/testing/store.ts';
 import { redacted } from './redacted.ts';
 
 const redactor = redactorOf(valuesOf({ token: 'hunter2-ü', url: 'postgres://ada:s3cr3t-word@db/shop' }));

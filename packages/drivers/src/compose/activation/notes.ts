@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import type { HealthContract } from '@idunn/config';
 import { type Digest, parseJsonOrNull, Turns } from '@idunn/kernel';
+import { placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles, filesNamed, keptNames } from '../../runtime/activations/activation-directory.ts';
-import { placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import type { ServiceOutline } from '../run/outline.ts';
 
 /**

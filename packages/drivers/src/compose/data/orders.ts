@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { PassCost } from './budget.ts';
 import type { Freezable } from './freezer.ts';
 

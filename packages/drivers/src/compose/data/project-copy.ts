@@ -3,7 +3,7 @@ import { type Outcome, ok, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { DataCopy } from '../ports.ts';
 import { FREEZE_BUDGET_MS, freezeLimitMs, planFreeze } from './budget.ts';

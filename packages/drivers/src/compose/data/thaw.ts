@@ -1,7 +1,7 @@
 // The daemon's side of C3. It notes the containers before each freeze, so that it or its successor can thaw them.
 import { join } from 'node:path';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
-import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
 import { controlOf, type Freezable, thawAll } from './freezer.ts';

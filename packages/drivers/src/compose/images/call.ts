@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { buildErrorIn } from '../../runtime/logs/build-error.ts';
-import { makeDirectory, placePrivate } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectName } from '../names.ts';
 

@@ -1,8 +1,8 @@
 // Builds the Dockerfile of a service that is no project, as a project of one image.
 import { join } from 'node:path';
 import { ok, refusal, refused } from '@idunn/kernel';
+import { placePrivate } from '@idunn/system/files';
 import type { BuildOrder, SharedBuilder } from '../../build/dockerfile/builder.ts';
-import { placePrivate } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { escaped } from '../model.ts';
 import { TEMPLATE } from '../read/grants/build.ts';

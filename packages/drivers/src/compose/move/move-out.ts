@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
 import { readImageList } from '../images/list.ts';
 import { livePlacement, PLAIN_PATH, type ProjectPlacement } from '../names.ts';

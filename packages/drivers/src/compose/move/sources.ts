@@ -3,7 +3,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';

@@ -5,7 +5,7 @@ import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok, syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleaseProgress } from '@idunn/release';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { FREEZE_BUDGET_MS } from '../data/budget.ts';
 import { ProjectDataCopy, seconds } from '../data/project-copy.ts';

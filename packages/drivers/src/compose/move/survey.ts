@@ -4,7 +4,7 @@ import { basename, dirname, relative, resolve } from 'node:path';
 import type { ProjectOutline } from '@idunn/config';
 import { readPlainFile } from '@idunn/kernel';
 import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { type EngineImage, inspectImage } from '../images/engine.ts';
 import { LABEL, projectDirectory } from '../names.ts';

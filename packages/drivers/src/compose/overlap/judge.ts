@@ -2,9 +2,9 @@
 import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
+import { kernelFile } from '@idunn/system';
 import { stateOf } from '../../state/backups/stores.ts';
 import { bounded } from '../../state/copy/findings.ts';
-import { kernelFile } from '../../system/memory.ts';
 import type { ComposeContext } from '../context.ts';
 import { controlOf, processesOf } from '../data/freezer.ts';
 import type { ComposeModel } from '../model.ts';

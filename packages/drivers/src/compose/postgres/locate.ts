@@ -1,8 +1,8 @@
 // Finds the PostgreSQL servers of a project, and their files.
 import { join, posix } from 'node:path';
 import { type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
+import { namesIn } from '@idunn/system/files';
 import { z } from 'zod';
-import { namesIn } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { inspectImage } from '../images/engine.ts';
 import { unescaped } from '../model.ts';

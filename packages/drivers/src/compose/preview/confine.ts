@@ -2,7 +2,7 @@
 import { availableParallelism, totalmem } from 'node:os';
 import { type LaunchContract, projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
-import type { FileOwner } from '../../system/files.ts';
+import type { FileOwner } from '@idunn/system/files';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { itemsOf, tableOf } from '../read/grants/findings.ts';
 import { notEnforceable, unenforcedLimits } from '../run/enforcement.ts';

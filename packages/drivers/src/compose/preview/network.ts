@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { kernelFile } from '@idunn/system';
 import { z } from 'zod';
-import { kernelFile } from '../../system/memory.ts';
 import { runToEnd } from '../program.ts';
 import { readJson, type WithEngine } from '../run/engine-api.ts';
 import type { ContainerAddress } from '../run/website.ts';

@@ -1,8 +1,8 @@
 // What a preview needs once its mounts and its network exist, and before a container starts.
 import { chown } from 'node:fs/promises';
 import { type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { FileOwner } from '../../system/files.ts';
-import { changeOwnersBelow } from '../../system/user/shift.ts';
+import { changeOwnersBelow } from '@idunn/system';
+import type { FileOwner } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
 import { hasSubpaths, withSubpaths } from '../run/nested-mounts.ts';

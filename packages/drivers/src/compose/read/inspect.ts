@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import type { SecretGrant } from '@idunn/config';
 import { type Outcome, ok, parseJsonOrNull, type Refusal, refused } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
-import { readSecret } from '../../system/secrets/gather.ts';
+import { readSecret } from '@idunn/system';
 import { type ComposeModel, fileVariablesOf } from '../model.ts';
 import { TREE_PATH } from '../names.ts';
 import { chooseFiles } from './choose-files.ts';

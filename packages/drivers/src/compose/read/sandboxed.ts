@@ -3,10 +3,17 @@ import { spawn } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { killGroup, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Mount, OWN_PROC_AND_DEV, readOnly } from '../../system/sandbox/mounts.ts';
-import { NO_CAPABILITIES, sandboxCommand, separated } from '../../system/sandbox/sandbox.ts';
-import { whyUnable } from '../../system/sandbox/unable.ts';
-import { covers, systemView } from '../../system/sandbox/view.ts';
+import {
+  covers,
+  type Mount,
+  NO_CAPABILITIES,
+  OWN_PROC_AND_DEV,
+  readOnly,
+  sandboxCommand,
+  separated,
+  systemView,
+  whyUnable,
+} from '@idunn/system';
 import type { ComposeContext } from '../context.ts';
 import { HOME_PATH, TREE_PATH } from '../names.ts';
 import type { ProgramEnd } from '../program.ts';

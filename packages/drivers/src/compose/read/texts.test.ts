@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import { findBubblewrap } from '../../system/sandbox/find.ts';
+import { findBubblewrap } from '@idunn/system';
 import { readProjectTexts } from './texts.ts';
 
 const folder = [

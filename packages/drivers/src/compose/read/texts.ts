@@ -2,8 +2,7 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findBubblewrap } from '../../system/sandbox/find.ts';
-import { isBelow } from '../../system/sandbox/view.ts';
+import { findBubblewrap, isBelow } from '@idunn/system';
 import { TREE_PATH } from '../names.ts';
 import { Compose } from '../program.ts';
 import { AS_JSON } from './config.ts';

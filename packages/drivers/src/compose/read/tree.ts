@@ -1,8 +1,7 @@
 // A project's tree on the disk, and as Compose sees it.
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { emptied, type Mount, readOnly } from '../../system/sandbox/mounts.ts';
-import { isBelow } from '../../system/sandbox/view.ts';
+import { emptied, isBelow, type Mount, readOnly } from '@idunn/system';
 import { TREE_PATH } from '../names.ts';
 
 /** The largest real compose files have about 100 KiB. */

@@ -1,8 +1,7 @@
 import type { ProjectFiles, SecretGrant } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
+import { gatherSecrets, type SecretSources, type SecretValue, variablesOf } from '@idunn/system';
 import { redactorOf, redactText } from '../../runtime/activations/log-file.ts';
-import { gatherSecrets, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
-import type { SecretValue } from '../../system/secrets/records.ts';
 import { envFileOf } from './env-file.ts';
 
 /** What the operator gives a project. */

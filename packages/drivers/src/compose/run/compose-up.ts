@@ -1,8 +1,8 @@
 // Lets Compose create and start some services of a project.
 import { join } from 'node:path';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
+import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, placePrivate } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';

@@ -1,8 +1,8 @@
 // Compose runs a container's `post_start` hooks. Idunn stops containers itself, so it runs the `pre_stop` hooks.
 import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
+import { placePrivate, readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { placePrivate, readIfThere } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ModelService, unescaped } from '../model.ts';
 import { LABEL, privateDirectory } from '../names.ts';

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';

@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import { makeDirectory, namesIn } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, namesIn } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, unescaped } from '../model.ts';
 import { LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';

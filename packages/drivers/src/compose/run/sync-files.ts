@@ -4,8 +4,8 @@ import { chown, copyFile, lstat, open, readlink, rename, rmdir, symlink, unlink 
 import { basename, dirname, join } from 'node:path';
 import { isErrno, sideBySide, syncToDisk } from '@idunn/kernel';
 import { pin, SQLITE_HEADER } from '@idunn/kernel/ownership';
+import { makeDirectory, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, unlinkIfThere } from '../../system/files.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { actionFor, type Change, changesOf, type OnDisk } from './merge.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';

@@ -5,7 +5,7 @@ import { lstat, readdir, readlink } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import { digestBytes, isErrno } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { keepNewest } from '../../system/keep-newest.ts';
+import { keepNewest } from '@idunn/system';
 
 const LINKS_FOLLOWED = 40;
 const LISTINGS_REMEMBERED = 64;

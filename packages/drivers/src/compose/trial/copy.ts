@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn } from '../../system/files.ts';
+import { makeDirectory, namesIn } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { copyPlacement, LABEL, type ProjectPlacement, projectDirectory } from '../names.ts';
 import { containersWith } from '../run/engine-api.ts';

@@ -2,8 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
+import { placePrivate } from '@idunn/system/files';
 import { z } from 'zod';
-import { placePrivate } from '../../system/files.ts';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
 

@@ -1,9 +1,9 @@
 // Sends real requests to a project that has started on its copy.
 import type { ReplayedPage, ReplayOrders } from '@idunn/authority';
+import { withDescendants } from '@idunn/system';
 import { call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import { linesOf } from '../../runtime/logs/failure-log.ts';
 import { withOutput } from '../../runtime/rehearsal/start/replay.ts';
-import { withDescendants } from '../../system/background/priority.ts';
 import type { ComposeContext } from '../context.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import type { StartedCopy } from './start.ts';

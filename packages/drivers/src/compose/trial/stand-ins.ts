@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { constants, existsSync, type Stats } from 'node:fs';
 import { chmod, chown, copyFile, mkdir, realpath, stat, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isBelow } from '../../system/sandbox/view.ts';
+import { isBelow } from '@idunn/system';
 import type { StandIn } from './isolate.ts';
 
 /** A larger file is shown read-only. */

@@ -3,7 +3,7 @@
 import { type HealthContract, projectOf } from '@idunn/config';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
-import { kernelFile } from '../../system/memory.ts';
+import { kernelFile } from '@idunn/system';
 import { LABEL } from '../names.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { inspectContainer } from '../run/engine-api.ts';

@@ -1,9 +1,8 @@
 // What a project's containers use: the memory that a copy is likely to need, and whether a copy still works.
 import { pause } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
+import { availableMemory, figureOf, kernelFile, processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
-import { processesOfContainer } from '../../system/background/priority.ts';
-import { availableMemory, figureOf, kernelFile } from '../../system/memory.ts';
 import type { ComposeContext } from '../context.ts';
 import { LABEL, projectName } from '../names.ts';
 import { inspectContainer, readJson } from '../run/engine-api.ts';

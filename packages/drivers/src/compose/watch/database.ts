@@ -1,7 +1,7 @@
 // What the engine and the disk tell about a container that runs a database. Nothing is run in the container.
 import { type Outcome, ok } from '@idunn/kernel';
+import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
-import { diskUsage } from '../../system/disk-usage.ts';
 import { type DatabaseImageKind, type DatabaseSettings, databaseSettings } from './database-settings.ts';
 import { type Engine, liveContainers, readJson, serviceOf } from './engine.ts';
 

@@ -1,7 +1,7 @@
 // The engine leaves a shell's jobs running when the shell ends, and gives them no control group of their own.
 import { isErrno } from '@idunn/kernel';
-import { processIds, readEnvironment } from '../../system/linux/proc.ts';
-import { kernelFile } from '../../system/memory.ts';
+import { kernelFile } from '@idunn/system';
+import { processIds, readEnvironment } from '@idunn/system/linux/proc';
 
 /** Holds the id of the command. A process that leaves the terminal's session still inherits it. */
 export const TERMINAL_VARIABLE = 'IDUNN_TERMINAL';

@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
+import { kernelFile } from '@idunn/system';
+import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import { call, textOf } from '../../runtime/containers/http.ts';
 import type { ExecCause, ExecEnd, ExecOrders, RunningExec, WindowSize } from '../../runtime/supervisor/executing.ts';
-import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
-import { kernelFile } from '../../system/memory.ts';
 import { storedNote, websiteContainerOf } from '../activation/notes.ts';
 import type { ComposeContext } from '../context.ts';
 import { chooseContainer } from './choose.ts';

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
+import { makeDirectory, namesIn, placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, namesIn, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
 import { projectDirectory } from '../names.ts';
 

@@ -1,7 +1,8 @@
 // Docker reports 0 for whatever has no cgroup controller. The kernel still accounts for each process.
+
+import { type KernelFiles, kernelFile } from '@idunn/system';
+import { parseStat } from '@idunn/system/linux/proc';
 import { type TreeUsage, usageOfTree } from '../../runtime/process/usage.ts';
-import { parseStat } from '../../system/linux/proc.ts';
-import { type KernelFiles, kernelFile } from '../../system/memory.ts';
 
 /** Pages that several processes share count once for each. */
 export function usageOfProcesses(

@@ -1,5 +1,5 @@
 import { messageOf } from '@idunn/kernel';
-import { isDirectory } from '../../system/files.ts';
+import { isDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { BeforeRemoval } from '../ports.ts';
 import { inspect } from './engine.ts';

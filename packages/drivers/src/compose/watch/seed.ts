@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
-import { DRAFT, isDirectory, makeDirectory } from '../../system/files.ts';
+import { DRAFT, isDirectory, makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';

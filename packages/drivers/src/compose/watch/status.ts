@@ -1,9 +1,9 @@
 import { type Plan, projectOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';
+import { processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
-import { processesOfContainer } from '../../system/background/priority.ts';
 import type { ComposeContext } from '../context.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';

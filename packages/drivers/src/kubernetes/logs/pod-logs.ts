@@ -1,6 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { sideBySide, Turns } from '@idunn/kernel';
+import { isDirectory, makeDirectory } from '@idunn/system/files';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { redactText, rotateIfLarge } from '../../runtime/activations/log-file.ts';
 import { logPathIn } from '../../runtime/activations/log-names.ts';
@@ -8,7 +9,6 @@ import { notedSpans, thinned, writeSpans } from '../../runtime/activations/log-t
 import { Redactors } from '../../runtime/activations/redactors.ts';
 import { LINE_LIMIT_BYTES, type Start, statsOf, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
 import type { TimedLine } from '../../runtime/logs/port.ts';
-import { isDirectory, makeDirectory } from '../../system/files.ts';
 import { linesOf } from '../connection/transport.ts';
 import { labelOf, MAIN, ROUTER } from '../names.ts';
 import type { KubePod } from '../objects.ts';

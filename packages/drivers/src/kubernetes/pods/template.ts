@@ -1,8 +1,8 @@
 import { type LaunchContract, podContractOf, serverStoreOf } from '@idunn/config';
+import type { SecretValue } from '@idunn/system';
 import { SCRATCH } from '../../runtime/containers/images.ts';
 import { type ContainerImage, IMAGE_GROUP } from '../../runtime/containers/model.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
-import type { SecretValue } from '../../system/secrets/records.ts';
 import { labelsOf, MAIN, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels } from '../objects.ts';
 import { authorityFileOf } from '../postgres/logins.ts';

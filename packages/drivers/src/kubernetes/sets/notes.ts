@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { type Digest, type Outcome, ok, Turns } from '@idunn/kernel';
+import { placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import type { LogLimits } from '../../runtime/activations/log-file.ts';
 import type { WorkloadDriverOptions } from '../../runtime/activations/options.ts';
 import { placeSecrets, rememberSecrets } from '../../runtime/activations/secrets.ts';
-import { placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
 import type { PodHealth } from '../pods/serving.ts';
 
 /** What Idunn knows about an activation beyond what the cluster shows. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { digestBytes, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust, removeTree } from '@idunn/kernel/ownership';
 import { followLink, makeFolder, makeLink } from '@idunn/release';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 
 /** `sun_path` of a Unix socket holds 108 bytes, the closing zero among them. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;

@@ -1,15 +1,8 @@
 import { dirname, join } from 'node:path';
 import type { CompanionPort, CompanionRequest, CompanionRun, Exit, WorkloadEvent } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, Turns } from '@idunn/kernel';
+import { makeDirectory, namesIn, placePrivate, readOwnIfThere, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import {
-  makeDirectory,
-  namesIn,
-  placePrivate,
-  readOwnIfThere,
-  removeEmpty,
-  unlinkIfThere,
-} from '../../system/files.ts';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import { activationFiles } from './activation-directory.ts';
 

@@ -9,7 +9,7 @@ import type {
 } from '@idunn/authority';
 import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { isDirectory, makeDirectory, readOwnIfThere } from '../../system/files.ts';
+import { isDirectory, makeDirectory, readOwnIfThere } from '@idunn/system/files';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
 import type { StartRequest, Supervisor } from '../supervisor/port.ts';
 import { activationFiles } from './activation-directory.ts';

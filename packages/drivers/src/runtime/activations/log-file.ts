@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { isErrno } from '@idunn/kernel';
-import type { SecretValue } from '../../system/secrets/records.ts';
+import type { SecretValue } from '@idunn/system';
 import { spansOf, timesOf, writeSpans } from './log-times.ts';
 import { textsOf } from './secret-texts.ts';
 import { keptValues, LOGIN_VARIABLE } from './secrets.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 import { isSegment } from './activation-directory.ts';
 
 /** `ACTIVATION.log` for the main process, `ACTIVATION@PROCESS.log` for one that joined it. */

@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno } from '@idunn/kernel';
-import { unlinkIfThere } from '../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import { containerOfLaunch } from './log-names.ts';
 
 /** How many exited activations of a target keep their logs: enough to investigate a bad week. */

@@ -2,7 +2,7 @@ import { type FSWatcher, statSync, watch } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, ON_WINDOWS, renameOver, type Timers } from '@idunn/kernel';
-import { namesIn, unlinkIfThere } from '../../system/files.ts';
+import { namesIn, unlinkIfThere } from '@idunn/system/files';
 import { type LogLimits, type Redactor, rotateIfLarge } from './log-file.ts';
 import { type LogSpan, notedSpans, noteSpan, timesOf, writeSpans } from './log-times.ts';
 

@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync, renameSync, type Stats, statSync, writeFileSync } from 'node:fs';
 import { isErrno } from '@idunn/kernel';
-import { DRAFT } from '../../system/files.ts';
+import { DRAFT } from '@idunn/system/files';
 
 /**
  * A program writes its log directly, so lines have no timestamps. A side file records spans instead: the bytes from the

@@ -17,14 +17,10 @@ import {
   verificationKeyOf,
 } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
+import { chooseUser, gatherSecrets, giveTo, openWay, type SecretValue, takeBack } from '@idunn/system';
+import { placePrivate, readIfThere, readOwnIfThere } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { z } from 'zod';
-import { placePrivate, readIfThere, readOwnIfThere } from '../../system/files.ts';
-import { gatherSecrets } from '../../system/secrets/gather.ts';
-import type { SecretValue } from '../../system/secrets/records.ts';
-import { chooseUser } from '../../system/user/choose.ts';
-import { giveTo, takeBack } from '../../system/user/give.ts';
-import type { RunsAs } from '../../system/user/setpriv.ts';
-import { openWay } from '../../system/user/way.ts';
 import type { Supervisor } from '../supervisor/port.ts';
 import {
   type ActivationFiles,

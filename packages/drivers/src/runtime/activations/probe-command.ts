@@ -1,7 +1,7 @@
 import type { MintRequest } from '@idunn/authority';
 import type { LaunchContract, Probe } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
+import { type RunsAs, userWords } from '@idunn/system/user/setpriv';
 import { fillWords, type LaunchInput, launchWords } from './launch-command.ts';
 
 /** A probe for one activation: a command in the program's own environment and directory, every slot filled. */

@@ -1,4 +1,4 @@
-import type { GivenSecrets } from '../../system/secrets/given.ts';
+import type { GivenSecrets } from '@idunn/system';
 import { activationFiles } from './activation-directory.ts';
 import { type Redactor, redactorOf } from './log-file.ts';
 import { keptValues } from './secrets.ts';

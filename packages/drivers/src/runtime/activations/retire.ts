@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { DRAFT, isDirectory, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
-import { takeBack } from '../../system/user/give.ts';
+import { takeBack } from '@idunn/system';
+import { DRAFT, isDirectory, namesIn, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import { type ActivationFiles, isSegment } from './activation-directory.ts';
 
 /**

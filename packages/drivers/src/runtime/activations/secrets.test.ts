@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LaunchContract } from '@idunn/config';
-import { type StoreBench, storeBench } from '../../system/secrets/testing/store.ts';
+import { type StoreBench, storeBench } from '@idunn/system/testing';
 import { Bench, must } from '../process/testing/bench.ts';
 import { logged } from '../process/testing/logs.ts';
 import { Redactors } from './redactors.ts';

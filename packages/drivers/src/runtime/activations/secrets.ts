@@ -4,9 +4,8 @@ import type { LaunchRequest } from '@idunn/authority';
 import { type LaunchContract, type SecretGrant, type StateContract, serverStoreOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { pin } from '@idunn/kernel/ownership';
-import { DRAFT, makeDirectory, namesIn, placePrivate } from '../../system/files.ts';
-import { gatherSecrets, hurried, readSecret, type SecretSources, variablesOf } from '../../system/secrets/gather.ts';
-import type { SecretValue } from '../../system/secrets/records.ts';
+import { gatherSecrets, hurried, readSecret, type SecretSources, type SecretValue, variablesOf } from '@idunn/system';
+import { DRAFT, makeDirectory, namesIn, placePrivate } from '@idunn/system/files';
 import { type ActivationFiles, activationFiles, isSegment } from './activation-directory.ts';
 
 /** Begins the names of a login's variables. Most hold a host or a name, so logs hide only its URL and password. */

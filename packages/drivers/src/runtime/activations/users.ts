@@ -1,7 +1,7 @@
 import type { LaunchRequest } from '@idunn/authority';
 import { containerOf, hasDynamicUser, traitsOf } from '@idunn/config';
 import { type Digest, type Outcome, ok } from '@idunn/kernel';
-import { rangeOf } from '../../system/user/id-range.ts';
+import { rangeOf } from '@idunn/system/user/id-range';
 import type { SeparateUsers } from '../supervisor/port.ts';
 
 /** Reserves the dynamic users of a launch, and returns the request with them as its identity. */

@@ -1,6 +1,6 @@
 import type { ChannelPort } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
-import { keepNewest } from '../../system/keep-newest.ts';
+import { keepNewest } from '@idunn/system';
 import type { AttendantDriver } from './driver.ts';
 
 const REMEMBERED = 4_096;

@@ -28,9 +28,8 @@ import {
 } from '@idunn/kernel';
 import { ControlLink, type HelperAnswer, outcomeOf } from '@idunn/kernel/helper';
 import { type Activation, isSameRuntime, mainProcess, type Presence } from '@idunn/readiness';
+import { HelperKeeper, hungAt, withOutdated } from '@idunn/system';
 import type { z } from 'zod';
-import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper, withOutdated } from '../../system/helper/supervisor.ts';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import {
   type AttendantHello,

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import type { ProcessHandle } from '@idunn/authority';
-import { parseListeners } from '../../system/listener.ts';
+import { parseListeners } from '@idunn/system/testing';
 import { codeOf, FakePeer, strangerKey } from './testing/peer.ts';
 
 async function opened(peer: FakePeer): Promise<FakePeer> {

@@ -25,7 +25,7 @@ import {
   verificationKey,
 } from '@idunn/kernel';
 import { type Activation, isSameRuntime, type Presence, type ProcessIdentity, reportedPid } from '@idunn/readiness';
-import { ownStandpoint, type Standpoint } from '../../system/linux/identity.ts';
+import { ownStandpoint, type Standpoint } from '@idunn/system';
 import type { OthersEnded } from '../process/others.ts';
 import { ChannelConnection } from './connection.ts';
 import { PresenceEar } from './presence-ear.ts';

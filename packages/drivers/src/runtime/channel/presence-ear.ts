@@ -9,7 +9,7 @@ import {
   type VerifiedPresence,
   verifyPresence,
 } from '@idunn/readiness';
-import { keepNewest } from '../../system/keep-newest.ts';
+import { keepNewest } from '@idunn/system';
 
 export interface PresenceEarOptions {
   readonly audience: Header['audience'];

@@ -4,8 +4,7 @@ import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { connectPinned, peerOf } from '@idunn/kernel/ownership';
 import type { ProcessIdentity, WindowsIdentity } from '@idunn/readiness';
-import { type Standpoint, vital } from '../../system/linux/identity.ts';
-import { listenerOwner } from '../../system/listener.ts';
+import { listenerOwner, type Standpoint, vital } from '@idunn/system';
 
 /** The retry interval for a socket that is bound but not listening yet. */
 const BOUND_LOOK_MS = 2;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
+import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import type { ContainerSpec } from './model.ts';
 
 export interface ContainerGrants {

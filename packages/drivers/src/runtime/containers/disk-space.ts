@@ -1,6 +1,6 @@
 import { json } from 'node:stream/consumers';
+import type { DiskPlace } from '@idunn/system';
 import { z } from 'zod';
-import type { DiskPlace } from '../../system/disk-contents.ts';
 import { ContainerEngine } from './engine.ts';
 import { call } from './http.ts';
 

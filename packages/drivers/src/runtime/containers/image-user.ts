@@ -1,4 +1,4 @@
-import type { FileOwner } from '../../system/files.ts';
+import type { FileOwner } from '@idunn/system/files';
 
 export interface ImageUser extends FileOwner {
   readonly home: string | null;

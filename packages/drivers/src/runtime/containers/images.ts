@@ -9,7 +9,7 @@ import {
 } from '@idunn/config';
 import { type Digest, digestJson, isDigest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { writeDurably } from '@idunn/release';
-import { makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import { type ImageArchive, readImageArchive } from './archive.ts';
 import type { ContainerEngine } from './engine.ts';
 import { loadStream } from './load.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ok } from '@idunn/kernel';
-import { idInside, ownersWithin, RESTING } from '../../system/user/id-range.ts';
+import { idInside, ownersWithin, RESTING } from '@idunn/system/user/id-range';
 import { imageUserOf } from './image-user.ts';
 import { signalNumber } from './manager.ts';
 import { type MachineIds, rootOf } from './root.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import type { ContainerContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { FileOwner } from '../../system/files.ts';
-import { firstIdOf, HIGHEST_USER, RANGE_IDS, type SubordinateIds, subordinateIds } from '../../system/user/id-range.ts';
+import type { FileOwner } from '@idunn/system/files';
+import { firstIdOf, HIGHEST_USER, RANGE_IDS, type SubordinateIds, subordinateIds } from '@idunn/system/user/id-range';
 import type { EngineSecurity } from './model.ts';
 
 export interface MachineIds {

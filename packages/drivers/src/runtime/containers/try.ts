@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Outcome, Refusal } from '@idunn/kernel';
-import type { DriverTrial } from '../../system/trial.ts';
+import type { DriverTrial } from '@idunn/system';
 import { confined } from './confined.ts';
 import { ContainerEngine } from './engine.ts';
 import { stacksApparmor } from './model.ts';

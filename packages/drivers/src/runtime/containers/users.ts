@@ -1,6 +1,6 @@
 import { containerOf, isBuiltImage, type LaunchContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { RANGE_IDS, type RangedIdentity } from '../../system/user/id-range.ts';
+import { RANGE_IDS, type RangedIdentity } from '@idunn/system/user/id-range';
 import type { ContainerEngine } from './engine.ts';
 import { type ImageUser, imageUserOf, isRootUser, ROOT_USER } from './image-user.ts';
 import type { SealedImage } from './images.ts';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Json, Refusal } from '@idunn/kernel';
-import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { logFiles, type Redactor } from '../activations/log-file.ts';
 import { logPathIn } from '../activations/log-names.ts';
 import { bytesOf, statsOf } from './log-cursor.ts';

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { NomadContract, NomadSettings } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok, refusal, refused, seen, type Timers, unknown } from '@idunn/kernel';
-import { z } from 'zod';
+import { findPrlimit, killGroup, openFilesWords, parseHierarchies, removeGroup, whenEmpty } from '@idunn/system';
 import {
   createPrivate,
   DRAFT,
@@ -13,11 +13,10 @@ import {
   placePrivate,
   readOwnIfThere,
   unlinkIfThere,
-} from '../../system/files.ts';
-import { killGroup, parseHierarchies, removeGroup, whenEmpty } from '../../system/linux/control-group.ts';
-import { findPrlimit, openFilesWords } from '../../system/linux/limits.ts';
-import { ownPidNamespace, readArgv } from '../../system/linux/proc.ts';
-import { userWords } from '../../system/user/setpriv.ts';
+} from '@idunn/system/files';
+import { ownPidNamespace, readArgv } from '@idunn/system/linux/proc';
+import { userWords } from '@idunn/system/user/setpriv';
+import { z } from 'zod';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ManagedState, ProcessManager } from '../supervisor/manager.ts';
 import { askNomad } from './api.ts';

@@ -1,7 +1,7 @@
 import type { NomadSettings } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { DriverTrial } from '@idunn/system';
 import { z } from 'zod';
-import type { DriverTrial } from '../../system/trial.ts';
 import { askNomad } from './api.ts';
 
 const agent = z.object({ stats: z.object({ client: z.object({ node_id: z.string() }).optional() }) });

@@ -9,7 +9,7 @@ import { digestJson, publicKeyOf } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
 import { SILENCE_MS } from '@idunn/readiness';
 import { foreignKey, sampleExpected, sampleWorkload } from '@idunn/readiness/testing';
-import { lostBecause, stands } from '../../system/helper/testing/stands.ts';
+import { lostBecause, stands } from '@idunn/system/testing';
 import { RECONNECT_TO_MS } from './limits.ts';
 import { bootId, linked, ObserverFixture, receiptOf, until } from './testing/observer-process.ts';
 

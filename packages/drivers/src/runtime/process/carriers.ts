@@ -1,7 +1,7 @@
 import { sharedRead } from '@idunn/kernel/ownership';
 import type { ProcessIdentity } from '@idunn/readiness';
-import type { Standpoint } from '../../system/linux/identity.ts';
-import { processIds, readEnvironment, readStat, ticksSinceBoot } from '../../system/linux/proc.ts';
+import type { Standpoint } from '@idunn/system';
+import { processIds, readEnvironment, readStat, ticksSinceBoot } from '@idunn/system/linux/proc';
 
 interface Carrier {
   readonly pid: number;

@@ -4,7 +4,7 @@ import { accessSync, chownSync, constants, mkdirSync, readFileSync } from 'node:
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
-import { bornInside, parseHierarchies, removeGroup } from '../../system/linux/control-group.ts';
+import { bornInside, parseHierarchies, removeGroup } from '@idunn/system';
 
 const hierarchy = parseHierarchies(readFileSync('/proc/self/mountinfo', 'utf8')).find(({ name }) => name === 'unified');
 const skip = canDelegate() ? false : 'only root can delegate a control group';

@@ -5,14 +5,7 @@ import { Socket } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Timers } from '@idunn/kernel';
-import {
-  enter,
-  type Hierarchy,
-  makeGroup,
-  ownGroup,
-  parseHierarchies,
-  standingIn,
-} from '../../system/linux/control-group.ts';
+import { enter, type Hierarchy, makeGroup, ownGroup, parseHierarchies, standingIn } from '@idunn/system';
 
 /** The daemon's own group below the delegated one. It matches `DelegateSubgroup=` in the unit. */
 const SUBGROUP = 'idunn-daemon';

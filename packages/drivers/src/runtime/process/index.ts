@@ -1,4 +1,4 @@
-export { createSandboxFinder, type FindSandbox } from '../../system/sandbox/probe.ts';
+export { createSandboxFinder, type FindSandbox } from '@idunn/system';
 export type { TrialFacts, TrialStartRequest } from '../rehearsal/try/try-start.ts';
 export { delegatedGroup, moveToScope } from './delegated-group.ts';
 export { createProcessDriver, type ProcessDriver } from './driver.ts';

@@ -12,7 +12,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
-import { type Standpoint, vital } from '../../system/linux/identity.ts';
+import { type Standpoint, vital } from '@idunn/system';
 import type { FileDigests } from './file-digests.ts';
 import { gateStateOf } from './gate/gate-state.ts';
 import { asLaunched } from './launched.ts';

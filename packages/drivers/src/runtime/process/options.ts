@@ -1,7 +1,6 @@
 import type { LeasePort } from '@idunn/authority';
 import type { DigestMemo } from '@idunn/release';
-import type { Bubblewrap } from '../../system/sandbox/find.ts';
-import type { FindSandbox } from '../../system/sandbox/probe.ts';
+import type { Bubblewrap, FindSandbox } from '@idunn/system';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
 import type { Managers } from '../supervisor/manager.ts';
 

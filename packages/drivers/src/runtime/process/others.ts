@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { pause, type Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { type Hierarchy, members } from '../../system/linux/control-group.ts';
-import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
-import { processIds, readStat } from '../../system/linux/proc.ts';
+import { type Hierarchy, identify, members, type Standpoint, signal, vital } from '@idunn/system';
+import { processIds, readStat } from '@idunn/system/linux/proc';
 
 /** The result of killing stray processes. */
 export interface OthersEnded {

@@ -1,8 +1,8 @@
 import { chmodSync, closeSync, constants, openSync } from 'node:fs';
 import { isErrno, type Outcome, ok, pause, type Timers } from '@idunn/kernel';
 import { spawnWithoutFork } from '@idunn/kernel/spawn';
-import { makeFifo, unlinkIfThere } from '../../system/files.ts';
-import { bornInside } from '../../system/linux/control-group.ts';
+import { bornInside } from '@idunn/system';
+import { makeFifo, unlinkIfThere } from '@idunn/system/files';
 import type { ProcessManager } from '../supervisor/manager.ts';
 import type { StartRequest } from '../supervisor/start-request.ts';
 import { helperGroups } from './delegated-group.ts';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { createPrivate, makeDirectory, namesIn, unlinkIfThere } from '../../system/files.ts';
+import { createPrivate, makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import { type ActivationFiles, directoryName, filesNamed } from '../activations/activation-directory.ts';
 
 /** The files of an activation, with those that the process supervisor adds. */

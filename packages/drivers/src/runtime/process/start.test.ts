@@ -3,7 +3,7 @@ import { existsSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { digestBytes, digestJson, ok } from '@idunn/kernel';
-import { createPrivate, readIfThere } from '../../system/files.ts';
+import { createPrivate, readIfThere } from '@idunn/system/files';
 import { processFiles } from './process-files.ts';
 import { Bench, codeOf, GROUPS, must, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';

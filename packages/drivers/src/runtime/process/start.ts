@@ -2,13 +2,22 @@ import { join } from 'node:path';
 import type { ProcessHandle } from '@idunn/authority';
 import type { LaunchContract } from '@idunn/config';
 import { digestJson, type Evidence, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { ifAllowed, PREVIEW_WEIGHT } from '../../system/background/priority.ts';
-import { type Hierarchy, makeGroup, removeGroup, setGroup } from '../../system/linux/control-group.ts';
-import { identify, type Standpoint } from '../../system/linux/identity.ts';
-import { dropLimits, holdLimits, type LimitPlan } from '../../system/linux/limits.ts';
-import { ownerOf } from '../../system/user/give.ts';
-import { rangeOf } from '../../system/user/id-range.ts';
-import { type RunsAs, userWords } from '../../system/user/setpriv.ts';
+import {
+  dropLimits,
+  type Hierarchy,
+  holdLimits,
+  identify,
+  ifAllowed,
+  type LimitPlan,
+  makeGroup,
+  ownerOf,
+  PREVIEW_WEIGHT,
+  removeGroup,
+  type Standpoint,
+  setGroup,
+} from '@idunn/system';
+import { rangeOf } from '@idunn/system/user/id-range';
+import { type RunsAs, userWords } from '@idunn/system/user/setpriv';
 import { isSegment } from '../activations/activation-directory.ts';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { StartRequest } from '../supervisor/port.ts';

@@ -1,6 +1,6 @@
 import { traitsOf } from '@idunn/config';
 import { type Evidence, type Outcome, ok } from '@idunn/kernel';
-import { StateAccess, type StateUser } from '../../system/user/access-grants.ts';
+import { StateAccess, type StateUser } from '@idunn/system';
 import type { SeparateUsers, StartRequest } from '../supervisor/port.ts';
 import type { Launches } from './launches.ts';
 import type { ProcessDriverOptions } from './options.ts';

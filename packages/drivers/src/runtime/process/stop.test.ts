@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { readStat } from '../../system/linux/proc.ts';
+import { readStat } from '@idunn/system/linux/proc';
 import { Bench, GROUPS, RELEASE } from './testing/bench.ts';
 import { logged } from './testing/logs.ts';
 

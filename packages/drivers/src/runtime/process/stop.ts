@@ -2,8 +2,17 @@ import { join } from 'node:path';
 import type { ProcessHandle, StopAnswer } from '@idunn/authority';
 import type { Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { type Hierarchy, killGroup, members, populated, whenEmpty } from '../../system/linux/control-group.ts';
-import { identify, type Standpoint, signal, vital } from '../../system/linux/identity.ts';
+import {
+  type Hierarchy,
+  identify,
+  killGroup,
+  members,
+  populated,
+  type Standpoint,
+  signal,
+  vital,
+  whenEmpty,
+} from '@idunn/system';
 import { carriersOf } from './carriers.ts';
 import { watchPipe } from './death-pipe.ts';
 import { descendants } from './others.ts';

@@ -2,7 +2,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LaunchRequest, ProcessHandle } from '@idunn/authority';
 import { strayDatabases } from '@idunn/kernel/ownership';
-import { type Hierarchy, members } from '../../system/linux/control-group.ts';
+import { type Hierarchy, members } from '@idunn/system';
 import { searchFor, strayWarning, treeOf } from '../rehearsal/start/outside-stores.ts';
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';

@@ -1,8 +1,8 @@
 import type { ManagerContract, StateContract } from '@idunn/config';
 import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
 import { type ProcessIdentity, processIdentitySchema } from '@idunn/readiness';
+import { createPrivate, placePrivate, readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { createPrivate, placePrivate, readOwnIfThere } from '../../system/files.ts';
 import type { ProcessFiles } from './process-files.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { members, parseHierarchies } from '../../system/linux/control-group.ts';
-import { parseStat } from '../../system/linux/proc.ts';
-import { figureOf, type KernelFiles, kernelFile } from '../../system/memory.ts';
+import { figureOf, type KernelFiles, kernelFile, members, parseHierarchies } from '@idunn/system';
+import { parseStat } from '@idunn/system/linux/proc';
 import { joinedFiles, joinedNames } from './join/joined-files.ts';
 import { processFiles } from './process-files.ts';
 import { readProcess } from './ticket.ts';

@@ -7,8 +7,8 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { digestBytes } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import { identify, ownStandpoint, vital } from '../../system/linux/identity.ts';
-import { readStat } from '../../system/linux/proc.ts';
+import { identify, ownStandpoint, vital } from '@idunn/system';
+import { readStat } from '@idunn/system/linux/proc';
 import { Bench, GROUPS } from './testing/bench.ts';
 import { DeathWatch } from './watch.ts';
 

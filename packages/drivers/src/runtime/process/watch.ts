@@ -1,8 +1,6 @@
 import type { ProcessHandle, WorkloadEvent } from '@idunn/authority';
 import { isErrno, type Timers } from '@idunn/kernel';
-import { type Hierarchy, onEvents } from '../../system/linux/control-group.ts';
-import { type Standpoint, vital } from '../../system/linux/identity.ts';
-import { oomKills } from '../../system/memory.ts';
+import { type Hierarchy, onEvents, oomKills, type Standpoint, vital } from '@idunn/system';
 import { watchPipe } from './death-pipe.ts';
 
 /** The delays for rechecking a process whose pipe has closed, because it may still be exiting. */

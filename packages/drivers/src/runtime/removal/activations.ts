@@ -1,6 +1,6 @@
 import type { WorkloadPort } from '@idunn/authority';
 import { removeTree } from '@idunn/kernel/ownership';
-import { isDirectory } from '../../system/files.ts';
+import { isDirectory } from '@idunn/system/files';
 import { activationFiles } from '../activations/activation-directory.ts';
 
 /**

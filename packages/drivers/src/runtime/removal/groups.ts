@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '@idunn/kernel';
-import { members, ownGroup, parseHierarchies, removeGroup } from '../../system/linux/control-group.ts';
+import { members, ownGroup, parseHierarchies, removeGroup } from '@idunn/system';
 
 /** Removes the fleet's control groups from every place where a daemon makes them. */
 export function removeFleetGroups(fleet: string, delegated: string | null): void {

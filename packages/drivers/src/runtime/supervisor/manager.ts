@@ -1,7 +1,7 @@
 import type { Exit } from '@idunn/authority';
 import type { LaunchContract, ManagerContract, WorkloadIdentity } from '@idunn/config';
 import type { Digest, Evidence, Outcome } from '@idunn/kernel';
-import type { RunsAs } from '../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import type { Attached } from './joining.ts';
 import type { StartRequest } from './start-request.ts';

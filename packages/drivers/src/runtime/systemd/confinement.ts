@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ResourceLimits } from '@idunn/config';
 import { isErrno, type Refusal, refusal } from '@idunn/kernel';
-import { ownGroup, parseHierarchies } from '../../system/linux/control-group.ts';
-import type { RunsAs } from '../../system/user/setpriv.ts';
+import { ownGroup, parseHierarchies } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 
 const CONTROLLED = [
   { limit: 'memoryBytes', controller: 'memory', file: 'memory.max' },

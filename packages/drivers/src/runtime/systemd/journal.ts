@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { Timers } from '@idunn/kernel';
 import { Turns } from '@idunn/kernel';
+import { DRAFT, readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { DRAFT, readOwnIfThere } from '../../system/files.ts';
 
 const JOURNALCTL = 'journalctl';
 const ENVIRONMENT = { PATH: '/usr/bin:/bin:/run/current-system/sw/bin' } as const;

@@ -16,7 +16,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, namesIn, placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { managedFiles } from '../process/join/joined-files.ts';
 import type { ManagedProcess, ManagedStart, ProcessManager } from '../supervisor/manager.ts';
 import { Bus, BusError, SYSTEM_BUS, type UnitProperty } from './bus.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { messageOf, type Timers } from '@idunn/kernel';
-import type { DriverTrial } from '../../system/trial.ts';
+import type { DriverTrial } from '@idunn/system';
 import { Bus, SYSTEM_BUS } from './bus.ts';
 
 /** The first version with `LoadCredential` and `ProtectProc`. */

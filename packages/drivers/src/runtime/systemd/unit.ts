@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Protection, ResourceLimits, SystemdContract } from '@idunn/config';
-import { isBelow } from '../../system/sandbox/view.ts';
+import { isBelow } from '@idunn/system';
 import type { ActivationFiles } from '../activations/activation-directory.ts';
 import type { ManagedStart } from '../supervisor/manager.ts';
 import type { UnitProperty } from './bus.ts';

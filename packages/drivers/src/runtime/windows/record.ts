@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { WindowsHandle } from '@idunn/authority';
 import { DIGEST_PATTERN, type Digest } from '@idunn/kernel';
 import { windowsIdentitySchema } from '@idunn/readiness';
+import { readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { readOwnIfThere } from '../../system/files.ts';
 import { directoryName, filesNamed } from '../activations/activation-directory.ts';
 
 const digest = z.custom<Digest>((value) => typeof value === 'string' && DIGEST_PATTERN.test(value));

@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os';
 import { digestJson, messageOf, type Outcome, ok, refusal, refused, withWindowsVariables } from '@idunn/kernel';
 import { creationTime, hasExited, kernel32, windowsError } from '@idunn/kernel/ownership';
-import { createPrivate } from '../../system/files.ts';
+import { createPrivate } from '@idunn/system/files';
 import type { FileDigests } from '../process/file-digests.ts';
 import { notStartable } from '../process/program-file.ts';
 import type { StartRequest } from '../supervisor/port.ts';

@@ -15,7 +15,7 @@ import {
 import { hasExited, kernel32, openJob, openProcess, windowsLife, withHandle } from '@idunn/kernel/ownership';
 import { isSameRuntime, type ObservedRuntime, type WindowsIdentity } from '@idunn/readiness';
 import type { DigestMemo } from '@idunn/release';
-import { unlinkIfThere } from '../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import { keptNames } from '../activations/activation-directory.ts';
 import type { WorkloadDriverOptions } from '../activations/options.ts';
 import { FileDigests } from '../process/file-digests.ts';

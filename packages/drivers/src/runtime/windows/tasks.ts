@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join, win32 } from 'node:path';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
-import { placePrivate, unlinkIfThere } from '../../system/files.ts';
+import { placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { commandLine } from './command-line.ts';
 
 const ANSWER_MS = 30_000;

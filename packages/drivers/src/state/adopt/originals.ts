@@ -5,7 +5,7 @@ import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { SIDE_FILES } from '@idunn/kernel/state-files';
-import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
+import { giveTo, letPass, takeBack } from '@idunn/system';
 import type { BackupFacts } from '../backups/manifest.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import type { Scratch } from '../backups/scratch.ts';

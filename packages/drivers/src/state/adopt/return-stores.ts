@@ -6,7 +6,7 @@ import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@id
 import type { CopyContext } from '@idunn/kernel/helper';
 import { pin, removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
-import { giveEntries } from '../../system/user/tree.ts';
+import { giveEntries } from '@idunn/system';
 import { runCopier } from '../copy/run-copier.ts';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type ForeignStore, refuseLog } from './originals.ts';

@@ -5,7 +5,7 @@ import type { StateStore } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import type { BackupFile } from './directory.ts';
 import type { BackupFacts } from './manifest.ts';

@@ -1,7 +1,7 @@
 import { constants, copyFile, rm, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, messageOf, syncToDisk } from '@idunn/kernel';
-import { isDirectory, namesIn, removeEmpty } from '../../system/files.ts';
+import { isDirectory, namesIn, removeEmpty } from '@idunn/system/files';
 import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type BackupManifest, MANIFEST } from './manifest.ts';
 import { inParts, PART_LIST, PARTS_ENDING } from './parts/layout.ts';

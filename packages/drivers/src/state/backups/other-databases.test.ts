@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LaunchValue, SecretGrant } from '@idunn/config';
 import { ok } from '@idunn/kernel';
-import type { SecretSources } from '../../system/secrets/gather.ts';
+import type { SecretSources } from '@idunn/system';
 import { otherDatabases } from './other-databases.ts';
 
 const kindsOf = async (name: string, value: LaunchValue): Promise<string[]> =>

@@ -1,6 +1,6 @@
 import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/config';
 import { parseServer, SERVERS } from '@idunn/kernel';
-import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
+import { readSecret, type SecretSources } from '@idunn/system';
 
 const QUEUE = 'Redis';
 

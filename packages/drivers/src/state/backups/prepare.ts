@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { restingRange } from '../../system/user/id-range.ts';
+import { restingRange } from '@idunn/system/user/id-range';
 import { makeCopy } from '../copy/make-copy.ts';
 import { listingIn, notCopied } from '../store/root-snapshot.ts';
 import { fileStores } from './parts/scan.ts';

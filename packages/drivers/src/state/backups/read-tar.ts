@@ -4,9 +4,9 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import { tarEntries } from '@idunn/release/tar';
+import { RANGE_IDS } from '@idunn/system/user/id-range';
 import type { Header } from 'tar-stream';
 import type { z } from 'zod';
-import { RANGE_IDS } from '../../system/user/id-range.ts';
 import { keptMode } from '../copy/copy-file.ts';
 import {
   type ArchiveEntry,

@@ -7,7 +7,7 @@ import { hasOwnUser } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
-import { takeBack } from '../../system/user/give.ts';
+import { takeBack } from '@idunn/system';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
 import { INCOMING, isRestoredBy, isRestoring, replacedIn } from '../sqlite-lease/exchange.ts';
 import type { ServerRestore } from '../store/server-port.ts';

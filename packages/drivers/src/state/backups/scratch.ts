@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import type { Timers } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn } from '../../system/files.ts';
-import { letPass } from '../../system/user/give.ts';
+import { letPass } from '@idunn/system';
+import { makeDirectory, namesIn } from '@idunn/system/files';
 import { removeTrialCopy } from '../copy/trial/trial-copy.ts';
 
 /** The time limit for each of copying, packing and unpacking. */

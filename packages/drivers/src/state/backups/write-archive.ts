@@ -5,7 +5,7 @@ import { createGzip } from 'node:zlib';
 import { fileChunks } from '@idunn/kernel/helper';
 import { pinDirectory, pinSource } from '@idunn/kernel/state-files';
 import { type AddEntry, type TarHeader, tarOf } from '@idunn/release/tar';
-import { isMapped, RANGE_IDS } from '../../system/user/id-range.ts';
+import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import { keptMode } from '../copy/copy-file.ts';
 import { holesIn, isSparse } from '../copy/sparse.ts';
 import { walk } from '../copy/walk.ts';

@@ -1,6 +1,6 @@
 import type { StateStore } from '@idunn/config';
 import type { CopyFinding, LossKind, SourceFile } from '@idunn/kernel/state-files';
-import type { RunsAs } from '../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { NameListing } from './walk.ts';
 
 /** The number of rows, by `STORE/TABLE`. */

@@ -3,10 +3,9 @@ import { dirname } from 'node:path';
 import { hasOwnUser, type LaunchContract, type StateContract } from '@idunn/config';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory } from '../../system/files.ts';
-import { chooseUser } from '../../system/user/choose.ts';
-import { giveTo, letPass, takeBack } from '../../system/user/give.ts';
-import { RESTING, restingRange } from '../../system/user/id-range.ts';
+import { chooseUser, giveTo, letPass, takeBack } from '@idunn/system';
+import { makeDirectory } from '@idunn/system/files';
+import { RESTING, restingRange } from '@idunn/system/user/id-range';
 import type { CopyAnswer, CopyOrders } from './copy-orders.ts';
 import { runCopier } from './run-copier.ts';
 

@@ -1,6 +1,6 @@
 import type { StateContract } from '@idunn/config';
 import { type Clock, type Outcome, type SigningKey, type Timers, Turns } from '@idunn/kernel';
-import type { SecretSources } from '../../system/secrets/gather.ts';
+import type { SecretSources } from '@idunn/system';
 import { AdminUrls } from '../server/admin-urls.ts';
 import { derivedPassword } from '../server/passwords.ts';
 import type { Session } from '../server/session.ts';

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { serverSandbox } from '../../system/sandbox/server.ts';
+import { serverSandbox } from '@idunn/system/sandbox/server';
 import type { ServerPlaces } from '../server/temporary.ts';
 import type { LoadedDump } from '../store/server-port.ts';
 import type { MysqlDatabase } from './access.ts';

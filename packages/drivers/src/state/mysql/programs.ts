@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
-import { installedServers } from '../../system/installed-servers.ts';
+import { installedServers } from '@idunn/system/installed-servers';
 import type { Session } from '../server/session.ts';
 import { type MysqlAddress, tlsModeOf } from './url.ts';
 

@@ -10,7 +10,7 @@ import {
   type Timers,
   Turns,
 } from '@idunn/kernel';
-import type { SecretSources } from '../../system/secrets/gather.ts';
+import type { SecretSources } from '@idunn/system';
 import { AdminUrls } from '../server/admin-urls.ts';
 import { derivedPassword } from '../server/passwords.ts';
 import { SharedSessions } from '../server/shared-sessions.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
 import type { StateContract } from '@idunn/config';
 import { removeTree } from '@idunn/kernel/ownership';
-import { findServersIn } from '../../system/installed-servers.ts';
+import { findServersIn } from '@idunn/system/installed-servers';
 import { findPrograms } from './programs.ts';
 
 test('a rehearsal takes Idunn’s own programs only for a server that Idunn runs', async (t) => {

@@ -4,7 +4,7 @@ import { basename, delimiter, dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/postgres';
-import { installedServers } from '../../system/installed-servers.ts';
+import { installedServers } from '@idunn/system/installed-servers';
 import type { Session } from './port.ts';
 
 /** One installation of PostgreSQL. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { VerifiedBackup } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
 import { messageOf, type Outcome, ok, parseServer, refusal, refused, SERVERS, type Timers } from '@idunn/kernel';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { SnapshotImport } from '../backups/staging.ts';
 import { stateOf } from '../backups/stores.ts';
 import { type DumpBytes, layersOf } from '../server/packings.ts';

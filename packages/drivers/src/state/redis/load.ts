@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Plan } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, refusal, refused, SERVER_MEMORY_LIMIT, type Timers } from '@idunn/kernel';
-import { serverSandbox } from '../../system/sandbox/server.ts';
+import { serverSandbox } from '@idunn/system/sandbox/server';
 import { launchServer } from '../server/temporary.ts';
 
 const LOOK_EVERY_MS = 50;

@@ -5,7 +5,7 @@ import { connect, type NetConnectOpts } from 'node:net';
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { ok, SERVER_PASSWORD, SERVER_SNAPSHOT } from '@idunn/kernel';
-import { readSecret, type SecretSources } from '../../system/secrets/gather.ts';
+import { readSecret, type SecretSources } from '@idunn/system';
 import type { StorePort } from '../store/port.ts';
 
 /** The server sends a newline every second while it writes the snapshot. */

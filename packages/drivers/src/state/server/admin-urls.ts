@@ -1,7 +1,6 @@
 import type { SecretGrant, ServerKind } from '@idunn/config';
 import type { Clock, Outcome } from '@idunn/kernel';
-import { noServer } from '../../system/secrets/check.ts';
-import { hurried, readSecret, type SecretSources } from '../../system/secrets/gather.ts';
+import { hurried, noServer, readSecret, type SecretSources } from '@idunn/system';
 
 /** After a failure, a secret's command runs again at most this often. */
 const RETRY_MS = 30_000;

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MigrationGrant } from '@idunn/authority';
 import { messageOf, type Outcome } from '@idunn/kernel';
-import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
+import { makeDirectory, placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { bounded } from '../copy/findings.ts';
 import type { ServerMigration } from '../store/server-port.ts';
 import { type Catalog, catalogSchema } from './catalog.ts';

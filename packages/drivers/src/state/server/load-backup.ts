@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { VerifiedBackup } from '@idunn/authority';
 import type { ServerKind } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { unlinkIfThere } from '../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import { dumpNameOf, restoresOnly, restoringOnly } from '../backups/stores.ts';
 import type { LoadOrder } from '../store/port.ts';
 

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import { RESERVE_BYTES } from '../copy/stores.ts';
 
 export const freeIn = (path: string): Promise<number> => statfs(path).then(({ bavail, bsize }) => bavail * bsize);

@@ -8,10 +8,10 @@ import { promisify } from 'node:util';
 import { Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, namesIn } from '../../system/files.ts';
-import { killServer } from '../../system/sandbox/server.ts';
-import { giveTo, letPass } from '../../system/user/give.ts';
-import { type RunsAs, SETPRIV, userWords } from '../../system/user/setpriv.ts';
+import { giveTo, letPass } from '@idunn/system';
+import { makeDirectory, namesIn } from '@idunn/system/files';
+import { killServer } from '@idunn/system/sandbox/server';
+import { type RunsAs, SETPRIV, userWords } from '@idunn/system/user/setpriv';
 import { freeIn } from './room.ts';
 
 /** Both directories are deleted when the daemon starts. Any user must be able to pass through their parents. */

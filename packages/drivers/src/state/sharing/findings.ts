@@ -1,6 +1,6 @@
 import type { StateContract, StateStore } from '@idunn/config';
 import { type CopyContext, runProgram } from '@idunn/kernel/helper';
-import type { RunsAs } from '../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { compareCatalogs } from '../server/compare.ts';
 import type { SqliteCatalog } from './sqlite-catalog.ts';
 

@@ -30,8 +30,8 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import { leaseCarriers } from '@idunn/system/user/lease-carriers';
 import { z } from 'zod';
-import { leaseCarriers } from '../../system/user/lease-carriers.ts';
 
 export const CLAIM_FILE = `${OWN_FILES}claim.json`;
 const LARGEST_CLAIM_BYTES = 65_536;

@@ -5,7 +5,7 @@ import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, readPlainFileSync, refusal, refused } from '@idunn/kernel';
 import { pinSync, type SyncPinned } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES, pinDirectory, RESTORED, RESTORING, SIDE_FILES } from '@idunn/kernel/state-files';
-import { LEASE_FILE } from '../../system/user/lease-carriers.ts';
+import { LEASE_FILE } from '@idunn/system/user/lease-carriers';
 import { outermost } from '../copy/stores.ts';
 import { syncDirectory, writeOwnerClaim } from './claim-file.ts';
 import { forgetStores } from './marker-file.ts';

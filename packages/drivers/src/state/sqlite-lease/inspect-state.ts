@@ -1,7 +1,7 @@
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
-import { leaseCarriers } from '../../system/user/lease-carriers.ts';
+import { leaseCarriers } from '@idunn/system/user/lease-carriers';
 import { readClaimFile } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';
 import { inspectDirectory, inspectStore } from './store-file.ts';

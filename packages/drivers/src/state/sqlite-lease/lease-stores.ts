@@ -24,7 +24,7 @@ import {
   unknown,
 } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
-import { formerCarriers, leaseCarriers } from '../../system/user/lease-carriers.ts';
+import { formerCarriers, leaseCarriers } from '@idunn/system/user/lease-carriers';
 import {
   claimedAbove,
   dropOwnerClaim,

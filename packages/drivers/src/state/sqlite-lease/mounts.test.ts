@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unfitFileSystem } from '../../system/linux/file-systems.ts';
+import { unfitFileSystem } from '@idunn/system/linux/file-systems';
 import { parseMounts, secondFace } from './mounts.ts';
 
 const MOUNTS = parseMounts(`

@@ -16,7 +16,7 @@ import {
   seen,
   unknown,
 } from '@idunn/kernel';
-import { leaseCarriers } from '../../system/user/lease-carriers.ts';
+import { leaseCarriers } from '@idunn/system/user/lease-carriers';
 import { dropOwnerClaim, readClaimFile, syncDirectory } from './claim-file.ts';
 import { isRestoring } from './exchange.ts';
 import { MARKER_FILE, readMarker, type StateMarker, writeMarker } from './marker-file.ts';

@@ -17,7 +17,7 @@ import { basename, dirname, join } from 'node:path';
 import { ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { pinSync } from '@idunn/kernel/ownership';
 import { OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
-import { unfitFileSystem } from '../../system/linux/file-systems.ts';
+import { unfitFileSystem } from '@idunn/system/linux/file-systems';
 import { parseMounts, secondFace } from './mounts.ts';
 
 /** The owner of a state root. Files that Idunn creates there get the same owner. */

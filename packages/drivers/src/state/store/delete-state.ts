@@ -4,7 +4,7 @@ import type { StateContract } from '@idunn/config';
 import { isErrno } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { OWN_FILES, SIDE_FILES } from '@idunn/kernel/state-files';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 
 /** The paths of a state's stores, relative to its root. */
 export const stateEntries = ({ stores }: StateContract): readonly string[] =>

@@ -5,7 +5,7 @@ import { containerOf, type Plan, PROJECT_STORE, type StateStore } from '@idunn/c
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { isThere } from '@idunn/kernel/state-files';
-import { diskUsage } from '../../system/disk-usage.ts';
+import { diskUsage } from '@idunn/system';
 import { whyImmovable, whyNoRoomBeside } from '../backups/obstacles.ts';
 import { runArchiver } from '../backups/run-archiver.ts';
 import { replacedPartOf, stateOf } from '../backups/stores.ts';

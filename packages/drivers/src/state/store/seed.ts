@@ -4,9 +4,8 @@ import { basename, dirname, join } from 'node:path';
 import { Turns } from '@idunn/kernel';
 import { pinSync, removeTree } from '@idunn/kernel/ownership';
 import { isThere, OWN_FILES, pinDirectory } from '@idunn/kernel/state-files';
-import { giveTo } from '../../system/user/give.ts';
-import type { RunsAs } from '../../system/user/setpriv.ts';
-import { shiftOwners } from '../../system/user/shift.ts';
+import { giveTo, shiftOwners } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { makeStoreDirectory, type Owner } from '../sqlite-lease/store-file.ts';
 import { syncRemaining } from './sync-remaining.ts';
 

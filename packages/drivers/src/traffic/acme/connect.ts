@@ -3,8 +3,8 @@ import { Agent } from 'node:https';
 import { getCACertificates } from 'node:tls';
 import type { AcmeAuthority } from '@idunn/config';
 import { type Clock, pause, readTextFile, type Timers } from '@idunn/kernel';
+import { readIfThere } from '@idunn/system/files';
 import acme, { type Client } from 'acme-client';
-import { readIfThere } from '../../system/files.ts';
 import { busyWaitMs, errorOfAnswer, OrderError, problemOf, retryAfterMs } from './problems.ts';
 import type { AcmeStore } from './store.ts';
 

@@ -1,6 +1,6 @@
 import type { Timers } from '@idunn/kernel';
 import { runProgram } from '@idunn/kernel/helper';
-import { readIfThere } from '../../system/files.ts';
+import { readIfThere } from '@idunn/system/files';
 import type { CertificateOrder, NameRecord, OrderAnswer, OrderFailure } from './model.ts';
 import { AcmeStore, certificateIn } from './store.ts';
 

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { PendingChallenge } from '@idunn/router';
+import { unlinkIfThere } from '@idunn/system/files';
 import acme, { type Authorization, type Client, type Order } from 'acme-client';
-import { unlinkIfThere } from '../../system/files.ts';
 import { type AcmeSession, connect, freshKey } from './connect.ts';
 import type { CertificateOrder, ChallengeType } from './model.ts';
 import { causeOf, OrderError, problemOf, validationText } from './problems.ts';

@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { replaceFile } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { acmeDirectory, acmeFiles } from '@idunn/router';
+import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, namesIn, readIfThere } from '../../system/files.ts';
 import { type IssuedCertificate, type NameRecord, ORDER_FAULTS, type OrderFailure } from './model.ts';
 
 const challenge = z.enum(['http-01', 'tls-alpn-01']);

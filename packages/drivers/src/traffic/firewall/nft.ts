@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { DriverTrial } from '../../system/trial.ts';
+import type { DriverTrial } from '@idunn/system';
 import { replaceTable } from './table.ts';
 
 const PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin';

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
-import { namesIn, readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
+import { namesIn, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { isAsWritten, withHeading } from '../proxies/heading.ts';
 import { runProxy } from '../proxies/program.ts';
 import { type ProxyRoutes, servedIn } from '../proxies/records.ts';

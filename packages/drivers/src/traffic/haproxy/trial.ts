@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs';
 import { access, readFile, realpath } from 'node:fs/promises';
 import type { HaproxySettings } from '@idunn/config';
 import type { Timers } from '@idunn/kernel';
-import type { DriverTrial } from '../../system/trial.ts';
+import type { DriverTrial } from '@idunn/system';
 import { runProxy } from '../proxies/program.ts';
 import { Master } from './master.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '@idunn/kernel';
 import { syncPath, writeDurably } from '@idunn/release';
 import type { Snapshot } from '@idunn/router';
-import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
+import { readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { NGINX_HTTP, nginxCapabilities } from '../proxies/capabilities.ts';
 import type { ProxyDriver, ProxyOptions } from '../proxies/port.ts';
 import {

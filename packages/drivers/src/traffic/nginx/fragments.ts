@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { RouteContract } from '@idunn/config';
 import { type Outcome, ok, pause, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { writeDurably } from '@idunn/release';
-import { readOwnIfThere, unlinkIfThere } from '../../system/files.ts';
+import { readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { isAsWritten } from '../proxies/heading.ts';
 import { runProxy } from '../proxies/program.ts';
 import { askNginx } from './ask.ts';

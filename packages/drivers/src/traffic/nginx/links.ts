@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, readlinkSync, renameSync, rmSync, symlinkSync } f
 import { dirname, join } from 'node:path';
 import { isErrno } from '@idunn/kernel';
 import type { Snapshot } from '@idunn/router';
-import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '../../system/files.ts';
+import { DRAFT, namesIn, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import type { NginxPlaces } from './places.ts';
 import { backendOf } from './syntax.ts';
 

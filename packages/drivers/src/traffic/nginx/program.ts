@@ -2,7 +2,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { NginxSettings } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { namesIn } from '../../system/files.ts';
+import { namesIn } from '@idunn/system/files';
 import { runProxy } from '../proxies/program.ts';
 import type { NginxContext, NginxPlaces } from './places.ts';
 import type { Rendered } from './render.ts';

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { NginxSettings } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
-import type { DriverTrial } from '../../system/trial.ts';
+import type { DriverTrial } from '@idunn/system';
 import { runProxy } from '../proxies/program.ts';
 import type { NginxContext } from './places.ts';
 import { includeRemedy, withInclude } from './program.ts';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirectory } from '../../system/files.ts';
+import { makeDirectory } from '@idunn/system/files';
 import type { ProxyName } from './port.ts';
 
 const directoryOf = (state: string, name: ProxyName): string => join(state, 'proxies', name);

@@ -14,8 +14,8 @@ import {
   type Snapshot,
   type StageRequest,
 } from '@idunn/router';
+import { makeDirectory, readOwnIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, readOwnIfThere } from '../../system/files.ts';
 
 export interface ProxyRoutes {
   /** The highest generation of any removed route, so that a route that returns never reuses a generation. */

@@ -26,8 +26,7 @@ import {
   routerProgram,
   type StampHeard,
 } from '@idunn/router';
-import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper, withOutdated } from '../../system/helper/supervisor.ts';
+import { HelperKeeper, hungAt, withOutdated } from '@idunn/system';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {

@@ -1,5 +1,5 @@
 import type { MemberProcess } from '@idunn/router';
-import { identify, ownStandpoint } from '../../system/linux/identity.ts';
+import { identify, ownStandpoint } from '@idunn/system';
 
 /** A process as the router identifies it, so that no later owner of its port gets its requests. */
 export function memberProcess(pid: number, bootId: string): MemberProcess {

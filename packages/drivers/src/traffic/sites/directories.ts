@@ -5,7 +5,7 @@ import type { ArtifactFile, SealedArtifact, StaticPlan } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { atOnce, copyOne, type DigestMemo, FILES_AT_ONCE, removeOwnTree, syncPath, writeSmall } from '@idunn/release';
-import { DRAFT } from '../../system/files.ts';
+import { DRAFT } from '@idunn/system/files';
 import { hashedByContent } from './content-hash.ts';
 import { MANIFEST, type SiteManifest } from './layout.ts';
 import { readLink } from './link.ts';

@@ -24,7 +24,7 @@ import {
   syncPath,
   withAllFiles,
 } from '@idunn/release';
-import { removeEmpty } from '../../system/files.ts';
+import { removeEmpty } from '@idunn/system/files';
 import { checkPlaces, makeOpen, makeRelease } from './directories.ts';
 import { flipTo, ownManifest, readCarry, readLink } from './link.ts';
 import { pruneReleases } from './prune.ts';

@@ -4,9 +4,8 @@ import type { LinkPort } from '@idunn/authority';
 import { type Clock, type Outcome, ok, SMALL_HEAP, type Timers } from '@idunn/kernel';
 import { ControlLink, installedBuild, outcomeOf } from '@idunn/kernel/helper';
 import type { MemberProcess } from '@idunn/router';
-import { unlinkIfThere } from '../../system/files.ts';
-import { hungAt } from '../../system/helper/hung.ts';
-import { HelperKeeper } from '../../system/helper/supervisor.ts';
+import { HelperKeeper, hungAt } from '@idunn/system';
+import { unlinkIfThere } from '@idunn/system/files';
 import { memberProcess } from '../router/own-member.ts';
 import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
 

@@ -5,7 +5,7 @@ import type { StaticPlan } from '@idunn/config';
 import { type Digest, digestBytes, messageOf, type Outcome, ok, readPlainFile, refusal, refused } from '@idunn/kernel';
 import { PathTrust } from '@idunn/kernel/ownership';
 import { syncPath, writeDurably } from '@idunn/release';
-import { DRAFT, unlinkIfThere } from '../../system/files.ts';
+import { DRAFT, unlinkIfThere } from '@idunn/system/files';
 import { isHashedByName, mayBeHashed } from './hashed.ts';
 import { type EarlierAssets, FLIP, type Flip, linkedBy, readFlip, readManifest, type SiteManifest } from './layout.ts';
 

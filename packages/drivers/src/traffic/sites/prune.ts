@@ -2,7 +2,7 @@ import { readdir, rename, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { StaticPlan } from '@idunn/config';
 import { removeOwnTree } from '@idunn/release';
-import { isDirectory, namesIn } from '../../system/files.ts';
+import { isDirectory, namesIn } from '@idunn/system/files';
 import { draftOf } from './directories.ts';
 import { type EarlierAssets, MANIFEST, readFlip } from './layout.ts';
 import { ownManifest, readLink } from './link.ts';

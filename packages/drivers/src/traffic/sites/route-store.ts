@@ -1,7 +1,7 @@
 import type { RouteContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
 import { writeDurably } from '@idunn/release';
-import { readOwnIfThere } from '../../system/files.ts';
+import { readOwnIfThere } from '@idunn/system/files';
 
 /** A site whose route should serve from its link. */
 export interface RoutedSite {

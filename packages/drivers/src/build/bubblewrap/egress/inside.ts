@@ -1,7 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import type { NetworkProfile } from '@idunn/config';
-import type { Shown } from '../../../system/sandbox/mounts.ts';
-import { PLACES } from '../../../system/sandbox/places.ts';
+import { PLACES, type Shown } from '@idunn/system';
 
 const PORT = 3_128;
 const NODE = `${PLACES.egress}/node`;

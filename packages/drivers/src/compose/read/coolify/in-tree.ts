@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ProjectFiles } from '@idunn/config';
 import { digestJson, isErrno, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { keepNewest } from '../../../system/keep-newest.ts';
+import { keepNewest } from '@idunn/system';
 import { trackedAt, trackedText } from '../tree.ts';
 import type { CoolifyTemplate } from './template.ts';
 

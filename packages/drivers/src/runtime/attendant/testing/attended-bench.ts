@@ -7,8 +7,8 @@ import type { ChannelEvent, ProcessHandle } from '@idunn/authority';
 import type { HealthContract, StateContract } from '@idunn/config';
 import { ok, publicKeyOf, systemClock, systemTimers } from '@idunn/kernel';
 import { lineReader, type Presence } from '@idunn/readiness';
-import { testedMain } from '../../../system/helper/testing/tested-main.ts';
-import { identify, ownStandpoint, signal, vital } from '../../../system/linux/identity.ts';
+import { identify, ownStandpoint, signal, vital } from '@idunn/system';
+import { testedMain } from '@idunn/system/testing';
 import { Bench, must } from '../../process/testing/bench.ts';
 import { type AttendantDriver, createAttendantDriver } from '../driver.ts';
 

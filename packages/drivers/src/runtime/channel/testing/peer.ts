@@ -21,7 +21,7 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import type { Activation } from '@idunn/readiness';
-import { identify, ownStandpoint } from '../../../system/linux/identity.ts';
+import { identify, ownStandpoint } from '@idunn/system';
 import { type ChannelDriverOptions, createChannelDriver } from '../driver.ts';
 
 const AUDIENCE = { fleet: 'alpha', machine: 'local' };

@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { Digest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { DRAFT, namesIn, unlinkIfThere } from '../../../system/files.ts';
+import { DRAFT, namesIn, unlinkIfThere } from '@idunn/system/files';
 
 /** Each write to the compressor is a trip to another thread, so small parts are joined. */
 const CHUNK_BYTES = 1_048_576;

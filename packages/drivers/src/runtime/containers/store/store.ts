@@ -4,8 +4,8 @@ import type { Readable } from 'node:stream';
 import type { Digest } from '@idunn/kernel';
 import { syncPath, writeDurably } from '@idunn/release';
 import { tarOf } from '@idunn/release/tar';
+import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { makeDirectory, namesIn, unlinkIfThere } from '../../../system/files.ts';
 import { BLOB, type BlobSource, blobsIn, hexOf, readBlob, writeBlob } from './blobs.ts';
 
 /** A file of an image's archive. */

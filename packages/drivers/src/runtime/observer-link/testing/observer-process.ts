@@ -8,7 +8,7 @@ import type { ObserverEvent } from '@idunn/authority';
 import { type Evidence, randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
 import { audience, authorityKey, type SampleWorkload, sampleLaunch, sampleWorkload } from '@idunn/readiness/testing';
-import { testedMain } from '../../../system/helper/testing/tested-main.ts';
+import { testedMain } from '@idunn/system/testing';
 import { createObserverLink, type ObserverDriver, type ObserverLinkOptions } from '../observer-link.ts';
 
 /** The observer is another program: it is started from the repository as the daemon would start it, never imported. */

@@ -3,16 +3,8 @@ import { existsSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, ok, pause, Turns } from '@idunn/kernel';
-import {
-  makeDirectory,
-  namesIn,
-  placePrivate,
-  readOwnIfThere,
-  removeEmpty,
-  unlinkIfThere,
-} from '../../../system/files.ts';
-import { bornInside } from '../../../system/linux/control-group.ts';
-import { letPass } from '../../../system/user/give.ts';
+import { bornInside, letPass } from '@idunn/system';
+import { makeDirectory, namesIn, placePrivate, readOwnIfThere, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles } from '../../activations/activation-directory.ts';
 import { helperGroups } from '../delegated-group.ts';
 import type { ProcessDriverOptions } from '../options.ts';

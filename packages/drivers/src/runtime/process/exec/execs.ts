@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { isErrno, type Outcome, ok } from '@idunn/kernel';
-import { identify, vital } from '../../../system/linux/identity.ts';
+import { identify, vital } from '@idunn/system';
 import type { ExecCause, ExecEnd, ExecOrders, Executing, RunningExec } from '../../supervisor/executing.ts';
 import type { ExecContext, StartedExec } from './start-exec.ts';
 

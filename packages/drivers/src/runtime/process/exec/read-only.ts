@@ -1,9 +1,16 @@
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { processIds, readStat } from '../../../system/linux/proc.ts';
-import { OWN_PROC, readOnly, WHOLE_MACHINE } from '../../../system/sandbox/mounts.ts';
-import { probeSandbox } from '../../../system/sandbox/probe.ts';
-import { CONFINED_ROOT, NO_CAPABILITIES, type Sandbox, sandboxCommand } from '../../../system/sandbox/sandbox.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import {
+  CONFINED_ROOT,
+  NO_CAPABILITIES,
+  OWN_PROC,
+  probeSandbox,
+  readOnly,
+  type Sandbox,
+  sandboxCommand,
+  WHOLE_MACHINE,
+} from '@idunn/system';
+import { processIds, readStat } from '@idunn/system/linux/proc';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 
 /**
  * An argv prefix that makes these paths read-only. Its pid namespace blocks access through /proc and kills every

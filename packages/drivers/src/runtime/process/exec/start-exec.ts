@@ -1,12 +1,9 @@
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { makeDirectory } from '../../../system/files.ts';
-import { legacyGroups } from '../../../system/linux/limits.ts';
-import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
-import { WHOLE_MACHINE } from '../../../system/sandbox/mounts.ts';
-import { namesOf } from '../../../system/sandbox/own-files.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { findBubblewrap, legacyGroups, namesOf, pathOf, WHOLE_MACHINE } from '@idunn/system';
+import { makeDirectory } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { prepareStart } from '../../activations/driver.ts';
 import { logPathIn } from '../../activations/log-names.ts';
 import { withHolderLogin, withReaderLogin } from '../../activations/logins.ts';

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { killGroup, removeGroup, whenEmpty } from '../../../system/linux/control-group.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { killGroup, removeGroup, whenEmpty } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 
 const isSource = import.meta.url.endsWith('.ts');
 const KEEPER = fileURLToPath(new URL(isSource ? './watchdog.ts' : './watchdog.js', import.meta.url));

@@ -2,8 +2,8 @@ import { chmodSync, closeSync, constants, fchownSync, openSync, rmSync } from 'n
 import { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { libc } from '@idunn/kernel/ownership';
-import { makeFifo } from '../../../system/files.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { makeFifo } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { ExecStreams } from '../../supervisor/executing.ts';
 import type { Attached, Pipes, StandardStream } from '../../supervisor/joining.ts';
 

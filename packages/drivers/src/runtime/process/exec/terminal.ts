@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { ReadStream } from 'node:tty';
 import { isErrno, pause, type Timers } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { WindowSize } from '../../supervisor/executing.ts';
 import { giveDescriptor, type OpenedStreams } from './streams.ts';
 

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { digestJson, type Evidence, seen, unknown } from '@idunn/kernel';
+import { readIfThere } from '@idunn/system/files';
+import { readArgv } from '@idunn/system/linux/proc';
+import { SETPRIV } from '@idunn/system/user/setpriv';
 import { z } from 'zod';
-import { readIfThere } from '../../../system/files.ts';
-import { readArgv } from '../../../system/linux/proc.ts';
-import { SETPRIV } from '../../../system/user/setpriv.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import type { Ticket } from '../ticket.ts';
 import { NSENTER } from '../writable/namespace.ts';

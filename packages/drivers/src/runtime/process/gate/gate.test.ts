@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { ProcessHandle } from '@idunn/authority';
 import type { LaunchContract } from '@idunn/config';
 import { digestBytes, digestJson } from '@idunn/kernel';
-import { ownStandpoint } from '../../../system/linux/identity.ts';
+import { ownStandpoint } from '@idunn/system';
 import { FileDigests } from '../file-digests.ts';
 import { observeProcess } from '../observe.ts';
 import { type ProcessFiles, processFiles } from '../process-files.ts';

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { placePrivate, readOwnIfThere } from '../../../system/files.ts';
-import { leaseFileOf } from '../../../system/user/lease-carriers.ts';
-import { type RunsAs, SETPRIV } from '../../../system/user/setpriv.ts';
+import { placePrivate, readOwnIfThere } from '@idunn/system/files';
+import { leaseFileOf } from '@idunn/system/user/lease-carriers';
+import { type RunsAs, SETPRIV } from '@idunn/system/user/setpriv';
 import { endpointSocketIn } from '../../activations/activation-directory.ts';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import { probeEnvironment } from '../../activations/probe-command.ts';

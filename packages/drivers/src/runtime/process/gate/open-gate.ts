@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { ProcessHandle } from '@idunn/authority';
 import { messageOf, type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
-import { type Standpoint, vital } from '../../../system/linux/identity.ts';
+import { type Standpoint, vital } from '@idunn/system';
 import { reach } from '../../channel/reach.ts';
 import type { ProcessFiles } from '../process-files.ts';
 import { readTicket } from '../ticket.ts';

@@ -1,9 +1,6 @@
 import { type Outcome, type Refusal, refused } from '@idunn/kernel';
-import { findBubblewrap, pathOf } from '../../../system/sandbox/find.ts';
-import type { Mount } from '../../../system/sandbox/mounts.ts';
-import { ownFiles } from '../../../system/sandbox/own-files.ts';
-import { errorOutputOf, NOBODY } from '../../../system/sandbox/probe.ts';
-import { userWords } from '../../../system/user/setpriv.ts';
+import { errorOutputOf, findBubblewrap, type Mount, NOBODY, ownFiles, pathOf } from '@idunn/system';
+import { userWords } from '@idunn/system/user/setpriv';
 import type { ProcessDriverOptions } from '../options.ts';
 import { type Namespace, openNamespace, unisolated } from '../writable/namespace.ts';
 

@@ -3,9 +3,8 @@
 import { realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { Mount } from '../../../system/sandbox/mounts.ts';
-import { namesOf, ownFiles } from '../../../system/sandbox/own-files.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { type Mount, namesOf, ownFiles } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import { forwardDirectories } from '../database-relay/addresses.ts';

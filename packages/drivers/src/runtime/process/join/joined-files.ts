@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { namesIn, removeEmpty, unlinkIfThere } from '../../../system/files.ts';
+import { namesIn, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import { type ProcessFiles, processFiles } from '../process-files.ts';
 
 const TICKET = '.ticket.json';

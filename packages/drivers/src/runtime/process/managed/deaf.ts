@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { members } from '../../../system/linux/control-group.ts';
+import { members } from '@idunn/system';
 import { descendsFrom } from '../others.ts';
 
 const SIGTERM = 15;

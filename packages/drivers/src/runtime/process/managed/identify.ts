@@ -13,9 +13,8 @@ import {
   unknown,
 } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { type Hierarchy, members, ownGroup } from '../../../system/linux/control-group.ts';
-import { identify, type Standpoint, vital } from '../../../system/linux/identity.ts';
-import { readArgv, readStat } from '../../../system/linux/proc.ts';
+import { type Hierarchy, identify, members, ownGroup, type Standpoint, vital } from '@idunn/system';
+import { readArgv, readStat } from '@idunn/system/linux/proc';
 import { speaksForItself } from '../../activations/activation-directory.ts';
 import type { ManagedProcess } from '../../supervisor/manager.ts';
 import type { ProcessFiles } from '../process-files.ts';

@@ -2,7 +2,7 @@ import type { Exit, StopAnswer } from '@idunn/authority';
 import type { ManagerContract } from '@idunn/config';
 import { absent, type Evidence, type Outcome, ok } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
-import { makeDirectory, placePrivate } from '../../../system/files.ts';
+import { makeDirectory, placePrivate } from '@idunn/system/files';
 import type { JoinStart } from '../../supervisor/joining.ts';
 import type { FoundProcess } from '../find.ts';
 import { joinedDirectory, joinedFiles, joinedNames } from '../join/joined-files.ts';

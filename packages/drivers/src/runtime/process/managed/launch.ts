@@ -1,6 +1,6 @@
 import type { ManagerContract } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { LaunchWords } from '../../activations/launch-command.ts';
 import type { ManagedStart, ProcessManager } from '../../supervisor/manager.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';

@@ -9,7 +9,7 @@ import { eventsOf, LIMIT, mustSee } from '@idunn/authority/testing';
 import type { LaunchContract } from '@idunn/config';
 import { absent, digestBytes } from '@idunn/kernel';
 import { reportedPid } from '@idunn/readiness';
-import { ownStandpoint, vital } from '../../../system/linux/identity.ts';
+import { ownStandpoint, vital } from '@idunn/system';
 import { createProcessDriver } from '../driver.ts';
 import { GatedBench } from '../gate/testing/gated-bench.ts';
 import type { ProcessDriverOptions } from '../options.ts';

@@ -3,7 +3,7 @@ import type { Exit } from '@idunn/authority';
 import type { ManagerContract } from '@idunn/config';
 import { type Evidence, messageOf, type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
 import { writeDurably } from '@idunn/release';
-import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '../../../system/files.ts';
+import { makeDirectory, namesIn, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import type { ManagedState, Managers, ProcessManager } from '../../supervisor/manager.ts';
 
 const ENDING = '.json';

@@ -6,15 +6,11 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { workTimers } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleasePort } from '@idunn/release';
+import { chooseUser, type FindSandbox, gatherSecrets, giveTo, letPass, openWay, variablesOf } from '@idunn/system';
+import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { stateOf } from '../../../state/backups/restore.ts';
 import type { ConfinedBy } from '../../../state/copy/trial/overlays.ts';
-import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '../../../system/files.ts';
-import type { FindSandbox } from '../../../system/sandbox/probe.ts';
-import { gatherSecrets, variablesOf } from '../../../system/secrets/gather.ts';
-import { chooseUser } from '../../../system/user/choose.ts';
-import { giveTo, letPass } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
-import { openWay } from '../../../system/user/way.ts';
 import { launchWords } from '../../activations/launch-command.ts';
 import { logPathIn } from '../../activations/log-names.ts';
 import { LogKeeper, scrubLogs } from '../../activations/log-rotation.ts';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { LaunchContract } from '@idunn/config';
 import { hostInterpreters, toolsDirectory } from '@idunn/release';
-import type { OwnFiles } from '../../../system/sandbox/own-files.ts';
+import type { OwnFiles } from '@idunn/system';
 
 /** What each program of a release needs in a sandbox: the release, its interpreters and the installed tools. */
 export function releaseFiles(

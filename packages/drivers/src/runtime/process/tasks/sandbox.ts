@@ -2,18 +2,21 @@
 
 import { dirname, join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
-import { type OverlaidCopy, withOverlays } from '../../../state/copy/trial/overlays.ts';
-import { boundPaths } from '../../../system/listener.ts';
 import {
+  boundPaths,
+  isBelow,
   type MachineFiles,
+  type Mount,
   machineFiles,
+  ownFiles,
   realPaths,
+  type Shown,
   SOCKET_DIRECTORIES,
-} from '../../../system/sandbox/machine-files.ts';
-import type { Mount, Shown } from '../../../system/sandbox/mounts.ts';
-import { ownFiles, TEMPORARY } from '../../../system/sandbox/own-files.ts';
-import { sandboxCommand, separated } from '../../../system/sandbox/sandbox.ts';
-import { isBelow } from '../../../system/sandbox/view.ts';
+  sandboxCommand,
+  separated,
+  TEMPORARY,
+} from '@idunn/system';
+import { type OverlaidCopy, withOverlays } from '../../../state/copy/trial/overlays.ts';
 import { sandboxMounts, type View } from '../writable/mounts.ts';
 
 /**

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { type FindSandbox, probeSandbox } from '../../../system/sandbox/probe.ts';
+import { type FindSandbox, probeSandbox } from '@idunn/system';
 import { type TaskSandbox, withTaskSandbox } from './sandbox.ts';
 
 export interface CopySandbox {

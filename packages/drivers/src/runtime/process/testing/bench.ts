@@ -16,7 +16,7 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import type { Activation, Expected } from '@idunn/readiness';
-import { findGroupRoom, parseHierarchies } from '../../../system/linux/control-group.ts';
+import { findGroupRoom, parseHierarchies } from '@idunn/system';
 import { createProcessDriver, type ProcessDriver } from '../driver.ts';
 import type { ProcessDriverOptions } from '../options.ts';
 

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { Bind } from '../../supervisor/manager.ts';
 import { type ViewMount, viewMounts } from './mounts.ts';
 import { unavailable } from './namespace.ts';

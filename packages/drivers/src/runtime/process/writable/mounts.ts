@@ -1,6 +1,6 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { emptied, type Mount, readOnly, writable } from '../../../system/sandbox/mounts.ts';
+import { emptied, type Mount, readOnly, writable } from '@idunn/system';
 
 /** A writable path that replaces a sealed path of an artifact. */
 export interface Place {

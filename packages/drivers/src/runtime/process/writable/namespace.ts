@@ -3,9 +3,7 @@ import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import type { Mount } from '../../../system/sandbox/mounts.ts';
-import { CONFINED_ROOT, sandboxCommand } from '../../../system/sandbox/sandbox.ts';
-import { whyUnable } from '../../../system/sandbox/unable.ts';
+import { CONFINED_ROOT, type Mount, sandboxCommand, whyUnable } from '@idunn/system';
 
 /** From util-linux. It execs the next program, which keeps the pid, group and descriptors. */
 export const NSENTER = '/usr/bin/nsenter';

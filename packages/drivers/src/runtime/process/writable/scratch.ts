@@ -3,9 +3,9 @@ import { chmod, copyFile, mkdir, readdir, readlink, rename, stat, symlink, write
 import { basename, join } from 'node:path';
 import { Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { DRAFT, isDirectory, makeDirectory } from '../../../system/files.ts';
-import { giveTo } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { giveTo } from '@idunn/system';
+import { DRAFT, isDirectory, makeDirectory } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { directoryName } from '../../activations/activation-directory.ts';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import type { ViewMount } from './mounts.ts';

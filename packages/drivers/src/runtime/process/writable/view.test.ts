@@ -3,8 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { LaunchContract } from '@idunn/config';
-import { findBubblewrap } from '../../../system/sandbox/find.ts';
-import { createSandboxFinder } from '../../../system/sandbox/probe.ts';
+import { createSandboxFinder, findBubblewrap } from '@idunn/system';
 import { Bench, must, RELEASE } from '../testing/bench.ts';
 import { logged } from '../testing/logs.ts';
 import { bindsFor } from './binds.ts';

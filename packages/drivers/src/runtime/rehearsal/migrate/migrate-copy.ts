@@ -1,11 +1,11 @@
 import { traitsOf, withoutServer } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { giveTo } from '@idunn/system';
 import { stateOf } from '../../../state/backups/restore.ts';
 import { runArchiver } from '../../../state/backups/run-archiver.ts';
 import type { RowCounts } from '../../../state/copy/copy-orders.ts';
 import type { OverlaidCopy } from '../../../state/copy/trial/overlays.ts';
 import { serverFor } from '../../../state/store/stores.ts';
-import { giveTo } from '../../../system/user/give.ts';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintWithModes } from './files-copy.ts';
 import { checkStores } from './stores.ts';

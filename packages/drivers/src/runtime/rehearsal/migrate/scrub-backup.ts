@@ -5,15 +5,14 @@ import type { DatabaseAccess } from '@idunn/authority';
 import { inLocalContainer, isServerKind, type Plan, type PreviewSettings, type StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
+import { giveTo, inForeground, letPass, takeBack } from '@idunn/system';
+import { placePrivate } from '@idunn/system/files';
+import { RESTING, restingRange } from '@idunn/system/user/id-range';
 import type { BackupFacts, BackupManifest } from '../../../state/backups/manifest.ts';
 import { runArchiver } from '../../../state/backups/run-archiver.ts';
 import { schemaIn } from '../../../state/backups/schema-in.ts';
 import { stateOf } from '../../../state/backups/stores.ts';
 import { serverFor } from '../../../state/store/stores.ts';
-import { inForeground } from '../../../system/background/background.ts';
-import { placePrivate } from '../../../system/files.ts';
-import { giveTo, letPass, takeBack } from '../../../system/user/give.ts';
-import { RESTING, restingRange } from '../../../system/user/id-range.ts';
 import type { MigrationDeps } from './deps.ts';
 
 export const SCRUB_LIMIT_MS = 3_600_000;

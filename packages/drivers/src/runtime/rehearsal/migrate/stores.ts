@@ -7,6 +7,8 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
+import { takeBack } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { whyImmovable } from '../../../state/backups/obstacles.ts';
 import { carry, stateOf } from '../../../state/backups/restore.ts';
 import { runArchiver } from '../../../state/backups/run-archiver.ts';
@@ -15,8 +17,6 @@ import { runCopier } from '../../../state/copy/run-copier.ts';
 import type { SqliteLease } from '../../../state/sqlite-lease/driver.ts';
 import { INCOMING, isRestoring, replacedIn } from '../../../state/sqlite-lease/exchange.ts';
 import { syncRemaining } from '../../../state/store/sync-remaining.ts';
-import { takeBack } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
 import type { MigrationDeps } from './deps.ts';
 
 /** Why the state is not fenced; `null` if the lease has this epoch, and no holder unless `overlap` allows one. */

@@ -5,9 +5,9 @@ import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { NamedServer } from '@idunn/kernel';
-import { installedServers } from '../../../system/installed-servers.ts';
-import { killServer, serverSandbox } from '../../../system/sandbox/server.ts';
-import { type RunsAs, userWords } from '../../../system/user/setpriv.ts';
+import { installedServers } from '@idunn/system/installed-servers';
+import { killServer, serverSandbox } from '@idunn/system/sandbox/server';
+import { type RunsAs, userWords } from '@idunn/system/user/setpriv';
 
 type Variables = Readonly<Record<string, string>>;
 

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import type { RehearsalRequest } from '@idunn/authority';
 import { namesPath, wayToState } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { SecretValue } from '../../../system/secrets/records.ts';
+import type { SecretValue } from '@idunn/system';
 import { unavailable } from '../../process/writable/namespace.ts';
 
 /** Without a sandbox, allows a rehearsal only if nothing given to the program points to the live state (I7). */

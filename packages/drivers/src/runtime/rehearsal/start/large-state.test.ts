@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import type { RehearsalRequest } from '@idunn/authority';
 import type { LaunchContract } from '@idunn/config';
-import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { findBubblewrap } from '@idunn/system';
 import { codeOf } from '../../process/testing/bench.ts';
 import { attended, http, RehearsalBench } from './testing/rehearsal-bench.ts';
 

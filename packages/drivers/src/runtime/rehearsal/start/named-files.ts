@@ -1,10 +1,8 @@
 import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { LaunchContract } from '@idunn/config';
-import { namesOf, TEMPORARY } from '../../../system/sandbox/own-files.ts';
-import { isBelow } from '../../../system/sandbox/view.ts';
-import { lacks, MAY } from '../../../system/user/modes.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { isBelow, lacks, MAY, namesOf, TEMPORARY } from '@idunn/system';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 
 /** Ubuntu links it into /run, and some libraries do not load without it. */
 const RESOLVER = '/etc/resolv.conf';

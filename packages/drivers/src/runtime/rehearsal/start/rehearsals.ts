@@ -5,13 +5,17 @@ import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
+import {
+  chooseUser,
+  createSandboxFinder,
+  type FindSandbox,
+  findBubblewrap,
+  gatherSecrets,
+  withOwnerFirst,
+} from '@idunn/system';
+import { readOwnIfThere } from '@idunn/system/files';
 import { type OverlayUse, orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
 import { onTrialCopy } from '../../../state/copy/trial/trial-copy.ts';
-import { readOwnIfThere } from '../../../system/files.ts';
-import { findBubblewrap } from '../../../system/sandbox/find.ts';
-import { createSandboxFinder, type FindSandbox } from '../../../system/sandbox/probe.ts';
-import { gatherSecrets } from '../../../system/secrets/gather.ts';
-import { chooseUser, withOwnerFirst } from '../../../system/user/choose.ts';
 import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-rotation.ts';
 import type { PortRange, Ports } from '../../activations/ports.ts';

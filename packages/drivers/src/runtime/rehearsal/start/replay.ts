@@ -1,6 +1,6 @@
 import type { RehearsalRequest, ReplayedPage } from '@idunn/authority';
 import { type Refusal, refusal } from '@idunn/kernel';
-import { channelInGrants } from '../../../system/sandbox/granted-channels.ts';
+import { channelInGrants } from '@idunn/system';
 import { firstLinesOf, linesOf } from '../../logs/failure-log.ts';
 
 /** The rehearser prints this and the request's index before it sends a request. */

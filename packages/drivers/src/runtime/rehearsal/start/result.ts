@@ -1,7 +1,7 @@
 import { type ReplayOrders, replayedPageSchema } from '@idunn/authority';
 import type { DatabaseSearch } from '@idunn/kernel/ownership';
+import { readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { readIfThere } from '../../../system/files.ts';
 import type { ProbeWords } from '../../activations/probe-command.ts';
 
 /** The rehearser's instructions. */

@@ -7,7 +7,7 @@ import { systemTimers } from '@idunn/kernel';
 import { watchCpuWait, withoutWaiting } from '@idunn/kernel/helper';
 import { libc, runsBesideFirst } from '@idunn/kernel/ownership';
 import type { ObservedRun } from '@idunn/release';
-import { processIds } from '../../../system/linux/proc.ts';
+import { processIds } from '@idunn/system/linux/proc';
 import { NO_REDIS } from '../start/empty-redis.ts';
 import { listeningSockets, openDecoys } from './network.ts';
 import type { ExplorerOrders, ExplorerResult } from './orders.ts';

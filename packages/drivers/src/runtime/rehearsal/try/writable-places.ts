@@ -4,9 +4,9 @@ import { basename, dirname, join } from 'node:path';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import { DEFAULT_HOME } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { isDirectory, makeDirectory } from '../../../system/files.ts';
-import { giveTo, letPass } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { giveTo, letPass } from '@idunn/system';
+import { isDirectory, makeDirectory } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 
 /** Most of a release's files, and hardly ever changed in place. */
 const DEPENDENCIES = /^(?:node_modules|gems)$/;

@@ -17,7 +17,7 @@ import type { DriverHandle, MintRequest } from '@idunn/authority';
 import { eventsOf, LIMIT, minted, must, mustSee, workloadPortContract } from '@idunn/authority/testing';
 import type { LaunchContract } from '@idunn/config';
 import { absent, digestBytes, digestJson, isErrno, randomIds, type Timers } from '@idunn/kernel';
-import { readStat } from '../../../system/linux/proc.ts';
+import { readStat } from '@idunn/system/linux/proc';
 import { createWorkloadDriver, type WorkloadDriverOptions } from '../../activations/index.ts';
 import { Bench, codeOf } from '../../process/testing/bench.ts';
 import type { Supervisor } from '../port.ts';

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { LIMIT, minted, must, mustSee } from '@idunn/authority/testing';
 import type { ManagerContract } from '@idunn/config';
 import { absent, ok } from '@idunn/kernel';
-import { unlinkIfThere } from '../../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import type { WorkloadDriverOptions } from '../../activations/options.ts';
 import { createProcessSupervisor } from '../../process/driver.ts';
 import { processFiles } from '../../process/process-files.ts';

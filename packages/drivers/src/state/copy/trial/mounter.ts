@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { messageOf } from '@idunn/kernel';
 import { libc, type SyncPinned } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
-import { NO_OVERLAYS, overlayMachine } from '../../../system/sandbox/machine-overlays.ts';
+import { NO_OVERLAYS, overlayMachine } from '@idunn/system/sandbox/machine-overlays';
 import type { Overlay } from '../copy-orders.ts';
 import { DETACH, fileSystems, type MounterAnswer, type OverlaidCopy, type OverlayRequest } from './overlays.ts';
 

@@ -4,11 +4,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 import { libc } from '@idunn/kernel/ownership';
-import {
-  type MachineOverlayRequest,
-  type MachineOverlays,
-  NO_OVERLAYS,
-} from '../../../system/sandbox/machine-overlays.ts';
+import { type MachineOverlayRequest, type MachineOverlays, NO_OVERLAYS } from '@idunn/system/sandbox/machine-overlays';
 import { parseMounts } from '../../sqlite-lease/mounts.ts';
 import type { Overlay } from '../copy-orders.ts';
 

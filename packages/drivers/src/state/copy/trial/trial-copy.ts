@@ -5,9 +5,9 @@ import { DEFAULT_COPY_LIMIT_BYTES, type LaunchContract, type StateContract } fro
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory, removeEmpty } from '../../../system/files.ts';
-import { giveTo, letPass } from '../../../system/user/give.ts';
-import type { RunsAs } from '../../../system/user/setpriv.ts';
+import { giveTo, letPass } from '@idunn/system';
+import { makeDirectory, removeEmpty } from '@idunn/system/files';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import type { TrialOrders } from '../copy-orders.ts';
 import { makeCopy } from '../make-copy.ts';
 import type { OverlayUse } from './fallback.ts';

@@ -9,7 +9,7 @@ import { must } from '@idunn/authority/testing';
 import type { StateContract } from '@idunn/config';
 import { ok, systemClock, systemTimers } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { freePort } from '../../../system/free-port.ts';
+import { freePort } from '@idunn/system';
 import { ServerPlaces } from '../../server/temporary.ts';
 import { createSqliteLease } from '../../sqlite-lease/driver.ts';
 import { withSession } from '../connection.ts';

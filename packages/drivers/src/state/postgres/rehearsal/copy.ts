@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
-import { unlinkIfThere } from '../../../system/files.ts';
+import { unlinkIfThere } from '@idunn/system/files';
 import type { Selection } from '../../server/selection.ts';
 import { inSession } from '../connection.ts';
 import { dumpDatabase } from '../dump.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { runProgram } from '@idunn/kernel/postgres';
-import { placePrivate } from '../../../system/files.ts';
-import { giveTo } from '../../../system/user/give.ts';
-import { userWords } from '../../../system/user/setpriv.ts';
+import { giveTo } from '@idunn/system';
+import { placePrivate } from '@idunn/system/files';
+import { userWords } from '@idunn/system/user/setpriv';
 import { keptTemplate, rootBecomes } from '../../server/temporary.ts';
 import type { Programs } from '../programs.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { findBubblewrap } from '../../../system/sandbox/find.ts';
+import { findBubblewrap } from '@idunn/system';
 import { connect, inSession } from '../connection.ts';
 import { installedPrograms } from '../programs.ts';
 import { noPostgres, serverDirectory } from '../testing/server.ts';

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
-import { makeDirectory } from '../../../system/files.ts';
-import { serverSandbox } from '../../../system/sandbox/server.ts';
-import { letPass } from '../../../system/user/give.ts';
+import { letPass } from '@idunn/system';
+import { makeDirectory } from '@idunn/system/files';
+import { serverSandbox } from '@idunn/system/sandbox/server';
 import { launchServer, ServerPlaces } from '../../server/temporary.ts';
 import { inSession, literal } from '../connection.ts';
 import type { Programs } from '../programs.ts';

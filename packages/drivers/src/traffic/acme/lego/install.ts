@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { tarEntries } from '@idunn/release/tar';
-import { DRAFT, makeDirectory } from '../../../system/files.ts';
+import { DRAFT, makeDirectory } from '@idunn/system/files';
 
 const VERSION = '5.3.1';
 const BUILDS: Readonly<Record<string, { readonly name: string; readonly sha256: string }>> = {

@@ -4,7 +4,7 @@ import type { AcmeAuthority } from '@idunn/config';
 import { type Clock, messageOf, NETWORK_VARIABLES } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { openMirrors } from '@idunn/release';
-import { makeDirectory, namesIn, readIfThere } from '../../../system/files.ts';
+import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
 import { OrderError } from '../problems.ts';
 import { AcmeStore, certificateIn, certificateText } from '../store.ts';
 import { installLego } from './install.ts';

@@ -14,8 +14,8 @@ import {
   parseHierarchies,
   removeGroup,
   whenEmpty,
-} from '../../../../system/linux/control-group.ts';
-import { userWords } from '../../../../system/user/setpriv.ts';
+} from '@idunn/system';
+import { userWords } from '@idunn/system/user/setpriv';
 import type { ManagedStart, ManagedState, Managers, ProcessManager } from '../../../supervisor/manager.ts';
 import { unreachable } from '../names.ts';
 

@@ -7,8 +7,8 @@ import type { RehearsalPass, RehearsalRequest } from '@idunn/authority';
 import type { HealthContract, LaunchContract, Probe, StateContract } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import { freePort } from '@idunn/router/testing';
-import { processIds, readEnvironment } from '../../../../system/linux/proc.ts';
-import type { FindSandbox } from '../../../../system/sandbox/probe.ts';
+import type { FindSandbox } from '@idunn/system';
+import { processIds, readEnvironment } from '@idunn/system/linux/proc';
 import type { ProcessDriverOptions } from '../../../process/options.ts';
 import { Bench, RELEASE } from '../../../process/testing/bench.ts';
 

@@ -17,13 +17,12 @@ import { type TestContext, test } from 'node:test';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import { seen, unknown } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { chooseUser, closeState, openState, StateAccess } from '@idunn/system';
+import { letRead, type NamedWriter } from '@idunn/system/testing';
+import type { RunsAs } from '@idunn/system/user/setpriv';
 import { processFiles } from '../../runtime/process/process-files.ts';
 import { Bench, codeOf, must } from '../../runtime/process/testing/bench.ts';
 import { logged } from '../../runtime/process/testing/logs.ts';
-import { type NamedWriter, StateAccess } from './access-grants.ts';
-import { chooseUser } from './choose.ts';
-import type { RunsAs } from './setpriv.ts';
-import { closeState, letRead, openState } from './state-access.ts';
 
 /** Numbers that nobody has; only root can run as them. */
 const [ONE, TWO, GROUP] = [64_901, 64_902, 64_800];

@@ -4,16 +4,20 @@ import { chmodSync, copyFileSync, mkdirSync, mkdtempDisposableSync, symlinkSync,
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pause, systemTimers } from '@idunn/kernel';
+import {
+  channelInGrants,
+  createSandboxFinder,
+  findBubblewrap,
+  type Mount,
+  machineFiles,
+  NOBODY,
+  ownFiles,
+  sandboxCommand,
+  separated,
+} from '@idunn/system';
+import { serverSandbox } from '@idunn/system/sandbox/server';
+import { userWords } from '@idunn/system/user/setpriv';
 import { launchServer } from '../../state/server/temporary.ts';
-import { userWords } from '../user/setpriv.ts';
-import { findBubblewrap } from './find.ts';
-import { channelInGrants } from './granted-channels.ts';
-import { machineFiles } from './machine-files.ts';
-import type { Mount } from './mounts.ts';
-import { ownFiles } from './own-files.ts';
-import { createSandboxFinder, NOBODY } from './probe.ts';
-import { sandboxCommand, separated } from './sandbox.ts';
-import { serverSandbox } from './server.ts';
 
 const FOUND = await createSandboxFinder(() => findBubblewrap())();
 const skip = !FOUND.ok && FOUND.refusal.reason;

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { must } from '@idunn/authority/testing';
 import { removeTree } from '@idunn/kernel/ownership';
+import { giveTo } from '@idunn/system';
+import { isShifted } from '@idunn/system/testing';
+import { firstIdOf, RESTING } from '@idunn/system/user/id-range';
 import { FACTS, STATE } from '../../state/backups/testing/state.ts';
 import { unpack } from '../../state/backups/unpack.ts';
 import { writeArchive } from '../../state/backups/write-archive.ts';
 import { seedStore } from '../../state/store/seed.ts';
-import { giveTo } from './give.ts';
-import { firstIdOf, RESTING } from './id-range.ts';
-import { isShifted } from './shift.ts';
 
 const skip = process.getuid?.() !== 0;
 const FIRST = firstIdOf(999);

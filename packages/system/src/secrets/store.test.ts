@@ -47,9 +47,7 @@ test('adding never replaces a value, not even one that is added at the same time
 test('a golden record decrypts under its key, and only in its own place', async (t) => {
   const { store, records, keyFile } = await storeBench(t);
   writeFileSync(keyFile, `${Buffer.alloc(32, 7).toString('base64')}\n`, { mode: 0o600 });
-  const next = JSON.parse(
-    readFileSync(new URL('../../../golden/secret-v1.json', import.meta.url), 'utf8'),
-  ) as RecordValue;
+  const next = JSON.parse(readFileSync(new URL('../../golden/secret-v1.json', import.meta.url), 'utf8')) as RecordValue;
   const keys = ['shop', 'blog'].map((target) => keyIn(SECRET_KIND, target, 'DATABASE_URL'));
   await records.commit({ mutations: keys.map((key) => ({ key, expect: 'absent', next })) });
   assert.equal(must(await store.read('shop', 'DATABASE_URL')).toString(), 'postgres://golden');

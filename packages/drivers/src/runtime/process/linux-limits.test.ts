@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { findPrlimit, holdLimits } from '@idunn/system';
 import { Bench, codeOf, GROUPS, must } from '../../runtime/process/testing/bench.ts';
-import { findPrlimit, holdLimits } from './limits.ts';
 
 const none = { memoryBytes: null, processes: null, openFiles: null, logBytes: 1, logFiles: 1 };
 const bare = { hierarchies: [], group: null, name: 'idunn-bench/act-1', prlimit: null };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
+import { installationsOf } from '@idunn/system';
 import { grantOf } from '../../build/bubblewrap/testing/sandbox.ts';
-import { installationsOf } from './installations.ts';
 
 test('a preview sees the installations of its programs, and nothing else beside them', async () => {
   await using top = await mkdtempDisposable('/tmp/idunn-programs-');

@@ -4,6 +4,6 @@ import { dirname, join } from 'node:path';
 export function testedMain(name: 'attendant' | 'observer'): string {
   const command = process.env['IDUNN_E2E_COMMAND'];
   return command === undefined
-    ? join(import.meta.dirname, `../../../../../${name}/src/main.ts`)
+    ? join(import.meta.dirname, `../../../../${name}/src/main.ts`)
     : join(dirname(command), `node_modules/@idunn/${name}/dist/main.js`);
 }
