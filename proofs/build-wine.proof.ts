@@ -10,7 +10,7 @@ const LEAST_TESTS = 20;
 const PROGRAMS = {
   inside: join(import.meta.dirname, 'lib/wine/inside.ts'),
   boot: join(import.meta.dirname, 'lib/wine/boot.ts'),
-  worker: join(import.meta.dirname, '../packages/drivers/src/state/sqlite-lease/worker.ts'),
+  worker: join(import.meta.dirname, '../packages/stores/src/sqlite-lease/worker.ts'),
 };
 
 export const proof: Proof = {

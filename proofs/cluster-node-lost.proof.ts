@@ -1,4 +1,4 @@
-import { noPostgres } from '@idunn/drivers/testing';
+import { noPostgres } from '@idunn/stores/testing';
 import { NO_CLUSTER } from '../tests/cluster/lib/enter.ts';
 import { takeLosableNode } from '../tests/cluster/lib/faults.ts';
 import { NO_PODMAN } from '../tests/e2e/lib/podman.ts';

@@ -1,4 +1,4 @@
-import { noPostgres } from '@idunn/drivers/testing';
+import { noPostgres } from '@idunn/stores/testing';
 import { type Deployment, deployments } from './lib/postgres-apps/deploy.ts';
 import { django } from './lib/postgres-apps/django.ts';
 import { drizzle } from './lib/postgres-apps/drizzle.ts';

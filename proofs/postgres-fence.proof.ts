@@ -10,7 +10,7 @@ import {
   startPgBouncer,
   startPostgres,
   type TestPostgres,
-} from '@idunn/drivers/testing';
+} from '@idunn/stores/testing';
 import { type Fence, playRound, type Round, swapped, swappedWith, WRITERS } from './lib/postgres-fence/arena.ts';
 import { CRASH, crashingAfter, STEPS, WEAKER_FENCES } from './lib/postgres-fence/faults.ts';
 import { claim, type Proof, type ProofRun, spread } from './lib/proof.ts';

@@ -1,4 +1,4 @@
-import { noPostgres, POSTGRES_SITUATIONS } from '@idunn/drivers/testing';
+import { noPostgres, POSTGRES_SITUATIONS } from '@idunn/stores/testing';
 import { claim, type Proof } from './lib/proof.ts';
 import { withScope } from './lib/stage.ts';
 import { featuresOf } from './lib/undo/features.ts';

@@ -35,10 +35,10 @@ export const SLOW_UNITS = pathsOf({
   'drivers/src/runtime/process': 'started',
   'drivers/src/runtime/rehearsal/migrate': 'driver',
   'drivers/src/runtime/rehearsal/start': 'large-state rehearsal',
-  'drivers/src/state': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
-  'drivers/src/state/backups': 'findings round-trip parts/backup-in-parts',
   'ladder/src': 'bundle/bundle data/postgres',
   'observer/src': 'program',
   'release/src/audit': 'audit',
   'replication/src': 'copies/copies copies/deaths file-copies/file-copies',
+  'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
+  'stores/src/backups': 'findings round-trip parts/backup-in-parts',
 });

@@ -55,7 +55,7 @@ const ONE_PROCESS = [
   'workload',
 ].map((name) => `packages/${name}`);
 /** Packages whose tests start many of their programs. */
-const BUILT = ['drivers', 'system', 'replication', 'attendant', 'observer'].map((name) => `packages/${name}`);
+const BUILT = ['drivers', 'stores', 'system', 'replication', 'attendant', 'observer'].map((name) => `packages/${name}`);
 /** Both at once. */
 const BUILT_IN_ONE = ['packages/cli', 'packages/daemon', 'packages/install'];
 /** A job of its own, since it is among `EXCLUSIVE`. */
@@ -64,11 +64,11 @@ const INIT = 'packages/cli/src/init';
 const DATABASE_COPIES = [
   'drivers/src/runtime/rehearsal/migrate/rehearse-database',
   'drivers/src/runtime/rehearsal/migrate/live-database',
-  'drivers/src/state/postgres/rehearsal/temporary-server',
-  'drivers/src/state/mysql/contract',
-  'drivers/src/state/mysql/store',
-  'drivers/src/state/mysql/undo',
-  'drivers/src/state/mysql/load',
+  'stores/src/postgres/rehearsal/temporary-server',
+  'stores/src/mysql/contract',
+  'stores/src/mysql/store',
+  'stores/src/mysql/undo',
+  'stores/src/mysql/load',
 ];
 const SIMULATOR = 'packages/simulator';
 /** These try every state or every pair of fault and point, and take more than half of the simulator's time. */

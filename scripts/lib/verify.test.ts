@@ -54,8 +54,8 @@ test('the slice begins with a changed test, then with those named like a changed
 });
 
 test('a changed file brings the slow unit tests beside it to the front', () => {
-  const order = namesOf(sliceOrder(slow, ['packages/drivers/src/state/adopt/fence.ts'], 'a'));
-  assert.ok(order.indexOf('slow-unit: packages/drivers/src/state/adopt/return-stores.test.ts') < 12);
+  const order = namesOf(sliceOrder(slow, ['packages/stores/src/adopt/fence.ts'], 'a'));
+  assert.ok(order.indexOf('slow-unit: packages/stores/src/adopt/return-stores.test.ts') < 12);
 });
 
 test('a job runs alone if it starts Kubernetes nodes, and only in the slow tier', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { type Job, sweep } from './lib/cancel-sweep.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';

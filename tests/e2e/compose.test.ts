@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { NO_PODMAN, serveImages, startPodman } from './lib/podman.ts';
 import { until } from './lib/until.ts';

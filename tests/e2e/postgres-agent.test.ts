@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { needsGroups } from './lib/groups.ts';
 import { addOrders } from './lib/orders.ts';
 import { inFleet, ordersClient, runOrders } from './lib/orders-scenario.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { noPostgres, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { noPostgres, sqlAt, startPostgres, type TestPostgres } from '@idunn/stores/testing';
 import { endFleet } from '../../scripts/lib/end-fleet.mjs';
 import { type Fleet, makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';

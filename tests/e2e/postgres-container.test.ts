@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { addOrders, ordersTables, rebindOrders } from './lib/orders.ts';
 import { inFleet, ordersClient, runOrders } from './lib/orders-scenario.ts';

@@ -1,5 +1,5 @@
 import { test } from 'node:test';
-import { noPostgres } from '@idunn/drivers/testing';
+import { noPostgres } from '@idunn/stores/testing';
 import { NO_NOMAD, NOMAD_TABLE } from './lib/nomad.ts';
 import { runOrders } from './lib/orders-scenario.ts';
 import { ordersOn } from './lib/orders-server.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { inSession } from '@idunn/drivers';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { inSession } from '@idunn/stores';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { addOrders, COMPATIBLE } from './lib/orders.ts';
 import { until } from './lib/until.ts';

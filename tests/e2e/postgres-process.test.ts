@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod } from 'node:fs/promises';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';
 import { addOrders, rebindOrders, storeServerUrl } from './lib/orders.ts';

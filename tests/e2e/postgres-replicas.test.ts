@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { Client } from 'pg';
 import { makeFleet, type Outcome, refusalOf } from './lib/fleet.ts';
 import { addOrders, BREAKING, COMPATIBLE } from './lib/orders.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noPostgres } from '@idunn/drivers/testing';
+import { noPostgres } from '@idunn/stores/testing';
 import { ordersClient, runOrders } from './lib/orders-scenario.ts';
 import { ordersOn } from './lib/orders-server.ts';
 import { reusedServer } from './lib/reused-server.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet, type Outcome, refusalOf } from './lib/fleet.ts';
 import { addOrders, BREAKING, COMPATIBLE, migrationsFile } from './lib/orders.ts';
 

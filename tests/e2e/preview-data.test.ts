@@ -6,8 +6,8 @@ import { appendFile, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { PreviewSettings } from '@idunn/config';
-import { noPostgres, startMysql, startPostgres, TESTED_MYSQL } from '@idunn/drivers/testing';
 import type { Outcome } from '@idunn/kernel';
+import { noPostgres, startMysql, startPostgres, TESTED_MYSQL } from '@idunn/stores/testing';
 import { addAttended } from './lib/attended.ts';
 import { makeFleet } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';

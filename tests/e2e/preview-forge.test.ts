@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import type { Webhook } from '@idunn/client';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { makeFleet } from './lib/fleet.ts';
 import { NO_GITEA, startGitea } from './lib/gitea.ts';
 import { needsGroups } from './lib/groups.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { test } from 'node:test';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import { DIARY, makeDiary } from './lib/diary.ts';
 import { makeFleet, type Outcome } from './lib/fleet.ts';
 import { needsGroups } from './lib/groups.ts';

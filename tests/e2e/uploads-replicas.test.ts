@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { noPostgres } from '@idunn/drivers/testing';
+import { noPostgres } from '@idunn/stores/testing';
 import { build } from 'rolldown';
 import { commitAll, git } from '../../scripts/lib/ghostlight-source.mjs';
 import { makeFleet } from './lib/fleet.ts';

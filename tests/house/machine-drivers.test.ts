@@ -13,7 +13,7 @@ test('the rule sees each way to a machine driver, and lets types and the fleetâ€
   const texts = {
     'package.json': '{}',
     'packages/drivers/package.json': JSON.stringify({ name: '@idunn/drivers', exports }),
-    'packages/drivers/src/state/lease.ts': 'export function lease() {}\nexport class Lease {}',
+    'packages/stores/src/lease.ts': 'export function lease() {}\nexport class Lease {}',
     'packages/drivers/src/build/git/source.ts': 'export const git = 1;',
     'packages/host/src/a.ts': "import { lease } from '@idunn/drivers';",
     'packages/agent/src/a.ts': "import { git, type Lease, lease as taken } from '@idunn/drivers';",

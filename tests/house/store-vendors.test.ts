@@ -61,10 +61,14 @@ test('backups, migrations and the port itself import nothing from a vendor’s f
     .filter(
       ({ path, role }) =>
         role === 'product' &&
-        /^packages\/(?:drivers\/src\/state|drivers\/src\/runtime\/rehearsal\/migrate)\//.test(path) &&
+        /^packages\/(?:stores(?!\/src\/index)|drivers\/src\/runtime\/rehearsal\/migrate)\//.test(path) &&
         !inVendor.test(path),
     )
-    .filter(({ imports }) => imports.some(({ specifier }) => inVendor.test(specifier)));
+    .filter(({ imports }) =>
+      imports.some(({ specifier, clause }) =>
+        specifier === '@idunn/stores' ? new RegExp(VENDOR, 'i').test(clause) : inVendor.test(specifier),
+      ),
+    );
   assert.deepEqual(
     reaching.map(({ path }) => path),
     [],

@@ -6,7 +6,7 @@ import { readRepository } from './lib/repository.ts';
 import { readReleases } from './lib/surface/releases.ts';
 
 /** The engine stores the refusals of these packages in its records. */
-const STORED_FROM = /^packages\/(?:authority|drivers|system|host|machine|release|config)\//;
+const STORED_FROM = /^packages\/(?:authority|drivers|stores|system|host|machine|release|config)\//;
 
 /** Later codes that leave the way back open, each with the reason: the new setting that it needs, for example. */
 const NOT_STORED_BY_DEFAULT: Readonly<Record<string, string>> = {

@@ -4,7 +4,7 @@ import { type Repository, readRepository, repositoryOf, type SourceFile } from '
 
 /** The packages of the daemon and the agent, which outlive their cancelled jobs. */
 const LONG_LIVED =
-  /^packages\/(?:agent|authority|daemon|drivers|system|host|kernel|machine|region|release|config|replication)\//;
+  /^packages\/(?:agent|authority|daemon|drivers|stores|system|host|kernel|machine|region|release|config|replication)\//;
 /** These pipe sockets or the output of a program, and close both ends themselves. */
 const MAY_PIPE = /\/(?:egress|database-relay|sites\/server)\/|\/(?:port-relay|tls-proxy|terminal|git\/process)\.ts$/;
 /** Its file is deleted before it is read, so it must stay open. The caller destroys the stream. */

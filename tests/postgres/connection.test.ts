@@ -2,16 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { inSession } from '@idunn/drivers';
-import {
-  LOCALHOST_CERTIFICATE,
-  NO_PGBOUNCER,
-  noPostgres,
-  postgresSite,
-  sqlAt,
-  startPgBouncer,
-  startPostgres,
-} from '@idunn/drivers/testing';
+import { LOCALHOST_CERTIFICATE } from '@idunn/drivers/testing';
+import { inSession } from '@idunn/stores';
+import { NO_PGBOUNCER, noPostgres, postgresSite, sqlAt, startPgBouncer, startPostgres } from '@idunn/stores/testing';
 
 test('only a pooler that logs in as the role itself is accepted', { skip: noPostgres() || NO_PGBOUNCER }, async (t) => {
   await using server = await startPostgres();

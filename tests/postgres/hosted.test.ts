@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/stores/testing';
 
 async function serverOf(t: TestContext, version: number, settings = {}): Promise<TestPostgres> {
   const server = await startPostgres({ version, settings });

@@ -1,3 +1,3 @@
-import { postgresLeaseSuite } from '@idunn/drivers/testing';
+import { postgresLeaseSuite } from '@idunn/stores/testing';
 
 for (const version of [14, undefined, 18]) postgresLeaseSuite('whole', version);

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { must } from '@idunn/authority/testing';
-import { inSession, lostByDump } from '@idunn/drivers';
-import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { inSession, lostByDump } from '@idunn/stores';
+import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/stores/testing';
 
 /** No function names a schema. `a_line` is loaded before the table that its check reads. */
 const FEATURES = `CREATE EXTENSION hstore; CREATE SCHEMA "My app";

@@ -5,7 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { mysqlAt, startMysql, TESTED_MYSQL } from '@idunn/drivers/testing';
+import { mysqlAt, startMysql, TESTED_MYSQL } from '@idunn/stores/testing';
 import { build } from 'rolldown';
 import { addAttended } from '../e2e/lib/attended.ts';
 import { makeFleet } from '../e2e/lib/fleet.ts';

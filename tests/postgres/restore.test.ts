@@ -4,9 +4,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { must } from '@idunn/authority/testing';
-import { createPostgresStore, inSession } from '@idunn/drivers';
-import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
 import type { Outcome } from '@idunn/kernel';
+import { createPostgresStore, inSession } from '@idunn/stores';
+import { noPostgres, postgresBackups, sqlAt, startPostgres, type TestPostgres } from '@idunn/stores/testing';
 
 const whyRefused = (outcome: Outcome<unknown>): string =>
   outcome.ok ? 'not refused' : `${outcome.refusal.code}: ${outcome.refusal.reason} ${outcome.refusal.remedy}`;

@@ -3,12 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { StateContract } from '@idunn/config';
-import { createProcessDriver, createSqliteLease } from '@idunn/drivers';
+import { createProcessDriver } from '@idunn/drivers';
 import { GOLDEN_APP, GOLDEN_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
 import { linuxSystem } from '@idunn/host';
 import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
 import { given, until } from '@idunn/kernel/testing';
 import { readReleaseRecord, releaseDirectory } from '@idunn/release';
+import { createSqliteLease } from '@idunn/stores';
 import { openKeyring } from '@idunn/system';
 import { openHome, readEnrolment } from './home.ts';
 

@@ -8,12 +8,15 @@ import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { Plan } from '@idunn/config';
-import { createBackupDriver, createSqliteLease } from '@idunn/drivers';
+import { GOLDEN_APP_RELEASES, GOLDEN_DATA_RELEASES, goldenDirectory } from '@idunn/drivers/testing';
+import { unpackArchive } from '@idunn/host';
+import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
+import { given } from '@idunn/kernel/testing';
+import { auditInThread, createLocalReleaseService, releaseDirectory } from '@idunn/release';
+import { NO_MINIO, startMinio } from '@idunn/replication/testing';
+import { createBackupDriver, createSqliteLease } from '@idunn/stores';
 import {
   catalogSchema,
-  GOLDEN_APP_RELEASES,
-  GOLDEN_DATA_RELEASES,
-  goldenDirectory,
   mysqlAt,
   mysqlSite,
   noPostgres,
@@ -22,12 +25,7 @@ import {
   startMysql,
   startPostgres,
   TESTED_MYSQL,
-} from '@idunn/drivers/testing';
-import { unpackArchive } from '@idunn/host';
-import { randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { given } from '@idunn/kernel/testing';
-import { auditInThread, createLocalReleaseService, releaseDirectory } from '@idunn/release';
-import { NO_MINIO, startMinio } from '@idunn/replication/testing';
+} from '@idunn/stores/testing';
 import { decrypted } from './offsite/age.ts';
 import { listRecords, readServicePlan } from './records.ts';
 import { fetchForRecovery, recoverFleet } from './records-tool/recover.ts';

@@ -18,13 +18,6 @@ export * from './runtime/removal/index.ts';
 export type * from './runtime/supervisor/executing.ts';
 export type * from './runtime/supervisor/joining.ts';
 export type * from './runtime/supervisor/port.ts';
-export * from './state/adopt/index.ts';
-export * from './state/backups/index.ts';
-export * from './state/mysql/index.ts';
-export * from './state/postgres/index.ts';
-export * from './state/redis/index.ts';
-export * from './state/sqlite-lease/index.ts';
-export * from './state/store/index.ts';
 export * from './traffic/acme/index.ts';
 export * from './traffic/router/index.ts';
 export * from './traffic/sites/index.ts';
@@ -69,3 +62,57 @@ export {
   type StoredSecrets,
   sealBox,
 } from '@idunn/system';
+
+// Released from here, before these names moved to `@idunn/stores`.
+
+export {
+  type AssembleRequest,
+  assembleBackup,
+  type BackupDriver,
+  type BackupFacts,
+  type BackupFile,
+  type BackupListing,
+  type BackupManifest,
+  backupAt,
+  CLAIM_FILE,
+  createBackupDriver,
+  createSqliteLease,
+  type DatabaseDeps,
+  type DatabaseLogin,
+  type DatabaseLogins,
+  databaseOf,
+  deleteState,
+  type ForeignStore,
+  fileNameOf,
+  findPrograms,
+  type HostLease,
+  hasOwnName,
+  hasSoundDatabases,
+  identifier,
+  inSession,
+  isObstacle,
+  libpqVariables,
+  listBackups,
+  literal,
+  majorOf,
+  orRefusal,
+  outermost,
+  type PostgresServers,
+  packOriginals,
+  removeBackup,
+  returnStores,
+  runArchiver,
+  runCopier,
+  type Session,
+  SqlError,
+  type SqliteLease,
+  startHelper,
+  stateEntries,
+  syncDirectory,
+  type TakeRequest,
+  TemporaryServers,
+  type VerifyRequest,
+  whyNoWayBack,
+  withOriginals,
+  withPostgres,
+} from '@idunn/stores';

@@ -4,12 +4,9 @@ import { inLocalContainer } from '@idunn/config';
 import {
   attendWatched,
   connectPrograms,
-  loginsOf,
   logReader,
-  placeSnapshot,
   programPorts,
   removeFleetGroups,
-  serverFor,
   type WorkloadDriverOptions,
 } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
@@ -20,6 +17,7 @@ import {
   stagesDirectory,
   toolsDirectory,
 } from '@idunn/release';
+import { loginsOf, placeSnapshot, serverFor } from '@idunn/stores';
 import { measureHeadroom } from '@idunn/system';
 import { findServersIn } from '@idunn/system/installed-servers';
 import { createAdoption } from './adopt/adoption.ts';

@@ -8,7 +8,7 @@ import {
   TemporaryServers,
   withMysql,
   withPostgres,
-} from '@idunn/drivers';
+} from '@idunn/stores';
 import { checkPostgres } from './doctor/postgres.ts';
 import type { HostOptions } from './options.ts';
 import type { HostUpkeep } from './upkeep/port.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inSession } from '@idunn/drivers';
+import { inSession } from '@idunn/stores';
 import { build } from 'rolldown';
 import { eventually } from '../../../tests/cluster/lib/admin.ts';
 import type { LosableNode } from '../../../tests/cluster/lib/faults.ts';

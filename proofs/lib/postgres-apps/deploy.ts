@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OutcomeEvent } from '@idunn/client';
-import { startPostgres } from '@idunn/drivers/testing';
+import { startPostgres } from '@idunn/stores/testing';
 import { git } from '../../../scripts/lib/ghostlight-source.mjs';
 import { makeFleet, type Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { recordsAt } from '../real-apps/app.ts';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { SwapRequest } from '@idunn/authority';
 import { must } from '@idunn/authority/testing';
-import { inSession, type Session } from '@idunn/drivers';
-import { leaseMove, type PostgresSite, postgresSite, type TestPostgres } from '@idunn/drivers/testing';
+import { inSession, type Session } from '@idunn/stores';
+import { leaseMove, type PostgresSite, postgresSite, type TestPostgres } from '@idunn/stores/testing';
 import type { BuildOrders } from './old-build.ts';
 
 export const WRITERS = 32;

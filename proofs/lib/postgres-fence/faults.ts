@@ -1,4 +1,4 @@
-import { identifier } from '@idunn/drivers';
+import { identifier } from '@idunn/stores';
 import type { Intercept } from './arena.ts';
 
 // Each fault changes the statements of the real driver. One that no longer matches them fails the proof.

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { POSTGRES_SITUATIONS, type Situation } from '@idunn/drivers/testing';
+import { POSTGRES_SITUATIONS, type Situation } from '@idunn/stores/testing';
 
 /** About two thirds of the features, the same for the same seed. */
 export const featuresOf = (seed: string): readonly (readonly [name: string, Situation])[] =>

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Situation, sqlAt, startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { type Situation, sqlAt, startPostgres, type TestPostgres } from '@idunn/stores/testing';
 import { Client } from 'pg';
 import { type Fleet, makeFleet, type Outcome, type Scope } from '../../../tests/e2e/lib/fleet.ts';
 import { addOrders, BREAKING, migrationsFile } from '../../../tests/e2e/lib/orders.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { leasePortContract } from '@idunn/authority/testing';
 import type { StateContract, StateStore } from '@idunn/config';
-import { createSqliteLease, deleteState } from '@idunn/drivers';
 import { createKeyFile, holdLock, loadKeyFile, type Outcome, replaceFile, systemTimers } from '@idunn/kernel';
 import { makePrivate, PathTrust } from '@idunn/kernel/ownership';
+import { createSqliteLease, deleteState } from '@idunn/stores';
 import { readSecret } from '@idunn/system';
 
 export const valueOf = <T>(outcome: Outcome<T>): T =>

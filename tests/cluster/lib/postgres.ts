@@ -1,4 +1,4 @@
-import { startPostgres, type TestPostgres } from '@idunn/drivers/testing';
+import { startPostgres, type TestPostgres } from '@idunn/stores/testing';
 import type { Scope } from '../../e2e/lib/fleet.ts';
 import { HOST } from './layout.ts';
 

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
-import { inSession } from '@idunn/drivers';
-import { noPostgres, startPostgres } from '@idunn/drivers/testing';
+import { inSession } from '@idunn/stores';
+import { noPostgres, startPostgres } from '@idunn/stores/testing';
 import type { Scope } from './fleet.ts';
 import { byNode, migrationsFile, ordersFiles, ordersTables } from './orders.ts';
 import { type Host, NO_REGION, type RegionFixture } from './region.ts';

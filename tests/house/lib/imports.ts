@@ -26,13 +26,29 @@ export const ROOMS: Readonly<
   router: { may: ['kernel', 'config', 'authority'] },
   replication: { may: ['kernel', 'config', 'release', 'region'] },
   system: { may: ['authority', 'config', 'kernel', 'readiness', 'release'] },
+  stores: { may: ['authority', 'config', 'kernel', 'release', 'router', 'system'] },
   drivers: {
-    may: ['kernel', 'config', 'release', 'readiness', 'authority', 'ladder', 'router', 'system'],
+    may: ['kernel', 'config', 'release', 'readiness', 'authority', 'ladder', 'router', 'system', 'stores'],
     inFolder: { client: 'ladder-idunn', replication: 'released' },
   },
-  host: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'region', 'attendant', 'system', 'drivers'] },
+  host: {
+    may: [
+      'kernel',
+      'config',
+      'release',
+      'readiness',
+      'authority',
+      'region',
+      'attendant',
+      'system',
+      'stores',
+      'drivers',
+    ],
+  },
   machine: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'host', 'schemas'] },
-  agent: { may: ['kernel', 'config', 'release', 'readiness', 'authority', 'machine', 'host', 'system', 'drivers'] },
+  agent: {
+    may: ['kernel', 'config', 'release', 'readiness', 'authority', 'machine', 'host', 'system', 'stores', 'drivers'],
+  },
   init: { may: ['kernel', 'schemas'] },
   client: { may: ['kernel', 'schemas'], inFolder: { init: 'released' } },
   daemon: {
@@ -49,6 +65,7 @@ export const ROOMS: Readonly<
       'observer',
       'attendant',
       'system',
+      'stores',
       'drivers',
       'host',
       'machine',
@@ -194,7 +211,7 @@ export function cycleFaults(repository: Repository): readonly Fault[] {
   ];
 }
 
-/** Cycles between the top folders of `packages/drivers/src`, such as `runtime` and `state`. */
+/** Cycles between the top folders of `packages/drivers/src`, such as `runtime` and `build`. */
 export function groupCycleFaults(repository: Repository): readonly Fault[] {
   const groupOf = (path: string): string | undefined => /^packages\/drivers\/src\/([^/]+)\//.exec(path)?.[1];
   const graph = new Map<string, Set<string>>();

@@ -3,7 +3,7 @@ import type { Repository, SourceFile } from './repository.ts';
 const DAEMON = 'packages/daemon/src/';
 
 /** The folders of the drivers that touch one machine. */
-const MACHINE = /^packages\/(?:drivers\/src\/(?:runtime|state|traffic|build)|system)\//;
+const MACHINE = /^packages\/(?:drivers\/src\/(?:runtime|traffic|build)|stores|system)\//;
 /** Those among them that serve the whole fleet. */
 const FLEET =
   /\/(?:build\/(?:git|registry)|system\/src\/(?:secrets|keys)|runtime\/observer-link|traffic\/acme\/lego)\//;
@@ -43,13 +43,13 @@ export function machineDriverUses(repository: Repository): readonly string[] {
   };
   const usesIn = ({ imports }: SourceFile): readonly string[] =>
     imports.flatMap(({ specifier, clause }) => {
-      if (!/^@idunn\/(?:drivers|system)/.test(specifier) || /^\s*type\b/.test(clause)) return [];
+      if (!/^@idunn\/(?:drivers|stores|system)/.test(specifier) || /^\s*type\b/.test(clause)) return [];
       // Without a list of names, the import takes all of the module.
       if (!clause.includes('{')) return isMachineEntry(specifier) ? [specifier] : [];
       return [...clause.matchAll(/[{,]\s*(\w+)/g)].flatMap(([, name = '']) => (names.has(name) ? [name] : []));
     });
   return files
-    .filter(({ path }) => /^packages\/(?!drivers\/|system\/|host\/)/.test(path))
+    .filter(({ path }) => /^packages\/(?!drivers\/|stores\/|system\/|host\/)/.test(path))
     .flatMap((file) => [...new Set(usesIn(file))].map((use) => `${file.path} ${use}`))
     .toSorted();
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { outermost } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { outermost } from '@idunn/stores';
 import { BackupKeeper } from '../backups/manager.ts';
 import type { AdoptionDeps, RequestOf } from './deps.ts';
 

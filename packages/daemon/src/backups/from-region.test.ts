@@ -5,11 +5,11 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { keyOf } from '@idunn/authority';
 import { must, SAMPLE_TARGET } from '@idunn/authority/testing';
-import { createSqliteLease } from '@idunn/drivers';
 import { openBackups } from '@idunn/host';
 import { ok, type RecordValue, refusal, refused, systemTimers } from '@idunn/kernel';
 import type { CopiesDriver } from '@idunn/replication/copies';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
+import { createSqliteLease } from '@idunn/stores';
 import { PackageMachines } from '../testing/package-machines.ts';
 import { backUpMoment } from './from-region.ts';
 

@@ -10,6 +10,8 @@ import {
   type Requester,
 } from '@idunn/authority';
 import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
+import type { HostBackups, LocatedBackups } from '@idunn/host';
+import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import {
   type BackupFile,
   hasOwnName,
@@ -17,9 +19,7 @@ import {
   isUploadedBackup,
   otherDatabases,
   snapshotNote,
-} from '@idunn/drivers';
-import type { HostBackups, LocatedBackups } from '@idunn/host';
-import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+} from '@idunn/stores';
 import type { DaemonContext } from '../context.ts';
 import type { Drivers } from '../drivers.ts';
 import { backupOfServer, onlyDataIn, snapshotParts } from '../fleet/apps.ts';

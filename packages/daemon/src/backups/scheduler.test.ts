@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Plan } from '@idunn/config';
-import type { BackupFile } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
+import type { BackupFile } from '@idunn/stores';
 import { BackupScheduler, OVERDUE_MS, RETRY_MS } from './scheduler.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { nextTime, type Schedule } from '@idunn/config';
-import { isObstacle } from '@idunn/drivers';
 import type { Clock, Timers } from '@idunn/kernel';
+import { isObstacle } from '@idunn/stores';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { BackupSettings } from './settings.ts';
 import type { BackupTrials } from './trials.ts';

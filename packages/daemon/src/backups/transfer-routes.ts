@@ -3,10 +3,10 @@
 import { basename } from 'node:path';
 import { finished } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { isUploadedBackup } from '@idunn/drivers';
 import { type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { routeOf } from '@idunn/schemas/calls';
 import { backupPieceQuery } from '@idunn/schemas/shapes';
+import { isUploadedBackup } from '@idunn/stores';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { readQuery, send } from '../api/answer.ts';
 import type { ApiParts } from '../api/deps.ts';

@@ -1,9 +1,9 @@
 // The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
 import type { BackupAnswer, Backups } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
-import type { BackupFile } from '@idunn/drivers';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, snapshotBeside } from '@idunn/kernel';
 import type { AgentServers } from '@idunn/machine';
+import type { BackupFile } from '@idunn/stores';
 import { backupOfServer, onlyDataIn, partsWithData, snapshotTaker, storesIn } from '../fleet/apps.ts';
 
 /** Why a running server has no backup by itself, or `null`. */

@@ -1,9 +1,9 @@
 // The steps of a move that run while the app still serves (I7).
 
 import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/config';
-import { type BackupManifest, pulledImages } from '@idunn/drivers';
 import { manifestAt } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type BackupManifest, pulledImages } from '@idunn/stores';
 import { BackupKeeper } from '../backups/manager.ts';
 import { MACHINE } from '../machine.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';

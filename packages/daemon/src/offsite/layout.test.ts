@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoredBackup } from '@idunn/client';
-import { fileNameOf } from '@idunn/drivers';
+import { fileNameOf } from '@idunn/stores';
 import * as fc from 'fast-check';
 import {
   backupsFor,

@@ -2,9 +2,10 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { WHOLE_FLEET } from '@idunn/authority';
-import { type BackupFile, fileNameOf, type GitSource } from '@idunn/drivers';
+import type { GitSource } from '@idunn/drivers';
 import type { HostBackups } from '@idunn/host';
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type BackupFile, fileNameOf } from '@idunn/stores';
 import { backUpFleet } from '../backups/fleet-backup.ts';
 import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
 import type { DaemonContext } from '../context.ts';

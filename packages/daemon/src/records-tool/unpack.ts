@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FleetBackup } from '@idunn/client';
-import type { BackupFile } from '@idunn/drivers';
 import { unpackArchive } from '@idunn/host';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { BackupFile } from '@idunn/stores';
 import { RECORDS } from '../context.ts';
 import { FLEET_STATE } from './content.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { fleetOn, type StateContract, serverStoreOf, traitsOf } from '@idunn/config';
-import { CLAIM_FILE } from '@idunn/drivers';
 import type { Host } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
+import { CLAIM_FILE } from '@idunn/stores';
 import type { DaemonContext } from '../context.ts';
 import { deletablePart, isRemoved, type RecordedState, recordedState } from './records.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RedisWrites } from '@idunn/drivers';
+import type { RedisWrites } from '@idunn/stores';
 import { whyWritesRefused } from './refused-writes.ts';
 
 const MIB = 2 ** 20;

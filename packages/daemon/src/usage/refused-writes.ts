@@ -1,6 +1,6 @@
 // Says why a Redis or Valkey refuses writes, and what mends that. Pure.
 import { shellWord } from '@idunn/authority';
-import type { RedisWrites } from '@idunn/drivers';
+import type { RedisWrites } from '@idunn/stores';
 
 const MIB = 2 ** 20;
 /** A server starts with this much, and the advice is a multiple of it. */

@@ -1,9 +1,9 @@
 import { type EngineApi, type IncidentCode, MachineSilent, type ServingTarget } from '@idunn/authority';
 import type { TargetStatus, Usage, UsageFigures } from '@idunn/client';
 import type { StateContract } from '@idunn/config';
-import type { RedisWrites } from '@idunn/drivers';
 import type { HostUpkeep } from '@idunn/host';
 import type { Clock, Digest, Evidence, Timers } from '@idunn/kernel';
+import type { RedisWrites } from '@idunn/stores';
 import type { DiskSurveys } from './disk-surveys.ts';
 import { causesOf, firstJudgement, type Judgement, judge } from './judge.ts';
 import type { MachineSampler } from './machine-sampler.ts';

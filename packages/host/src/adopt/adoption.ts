@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { RehearsalRequest, WorkloadPort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
 import {
   type BackupDriver,
   type ForeignStore,
@@ -11,8 +12,7 @@ import {
   startHelper,
   whyNoWayBack,
   withOriginals,
-} from '@idunn/drivers';
-import { type Outcome, ok } from '@idunn/kernel';
+} from '@idunn/stores';
 import { prepareBackupDirectory } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';
 

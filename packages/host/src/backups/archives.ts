@@ -3,15 +3,9 @@ import { existsSync, statSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { StateContract, StateStore } from '@idunn/config';
-import {
-  type BackupFacts,
-  type BackupFile,
-  type CopyContext,
-  runArchiver,
-  runCopier,
-  syncDirectory,
-} from '@idunn/drivers';
+import type { CopyContext } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type BackupFacts, type BackupFile, runArchiver, runCopier, syncDirectory } from '@idunn/stores';
 
 type ArchiveContext = { readonly timers: Timers; readonly signal?: AbortSignal };
 

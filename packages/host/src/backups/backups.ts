@@ -3,6 +3,7 @@ import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RestorePort } from '@idunn/authority';
 import type { Directories } from '@idunn/config';
+import { ok, refusal, refused } from '@idunn/kernel';
 import {
   assembleBackup,
   type BackupDriver,
@@ -21,8 +22,7 @@ import {
   type SnapshotImport,
   type SqliteLease,
   type TakeRequest,
-} from '@idunn/drivers';
-import { ok, refusal, refused } from '@idunn/kernel';
+} from '@idunn/stores';
 import { checkReadable, type InBackground, inForeground } from '@idunn/system';
 import { type HostOptions } from '../options.ts';
 import { type AssembleBackup, type BackupLocation, type HostBackupRequest, type HostBackups } from './port.ts';

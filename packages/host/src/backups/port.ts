@@ -1,13 +1,13 @@
+import type { BackupTrialRunner } from '@idunn/drivers';
+import type { Digest, Outcome } from '@idunn/kernel';
 import type {
   AssembleRequest,
   BackupFile,
   BackupListing,
-  BackupTrialRunner,
   BackupUploadOrder,
   TakeRequest,
   VerifyRequest,
-} from '@idunn/drivers';
-import type { Digest, Outcome } from '@idunn/kernel';
+} from '@idunn/stores';
 
 /** Says where the backups of a target are. */
 export interface BackupLocation {

@@ -1,6 +1,6 @@
 import type { StateContract } from '@idunn/config';
-import { findPrograms, inSession, majorOf, orRefusal, type PostgresServers, strandedSlots } from '@idunn/drivers';
 import { ok, type Refusal } from '@idunn/kernel';
+import { findPrograms, inSession, majorOf, orRefusal, type PostgresServers, strandedSlots } from '@idunn/stores';
 import type { HostCheck } from './checks.ts';
 
 /** From this version on, CREATEROLE controls only the roles that it has created. */

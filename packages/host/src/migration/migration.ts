@@ -1,6 +1,7 @@
 import { join } from 'node:path';
-import { type BackupDriver, createMigrationDriver, type ServerStores, type SqliteLease } from '@idunn/drivers';
+import { createMigrationDriver } from '@idunn/drivers';
 import type { ReleasePort } from '@idunn/release';
+import type { BackupDriver, ServerStores, SqliteLease } from '@idunn/stores';
 import type { InBackground } from '@idunn/system';
 import { directoryFinder } from '../backups/backups.ts';
 import type { HostOptions } from '../options.ts';

@@ -1,6 +1,7 @@
 import { inLocalContainer } from '@idunn/config';
-import { type ServerStores, serverFor, type TrialFacts, type TrialStartRequest } from '@idunn/drivers';
+import type { TrialFacts, TrialStartRequest } from '@idunn/drivers';
 import type { Outcome } from '@idunn/kernel';
+import { type ServerStores, serverFor } from '@idunn/stores';
 import type { InBackground } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { LinuxDrivers } from '../runtime/port.ts';

@@ -1,8 +1,9 @@
 // Sends the snapshots, backups and restores of Compose projects to their driver, and all others to the usual one.
 import type { MigrationPort, RestorePort } from '@idunn/authority';
 import { type Plan, projectOf, type StateContract } from '@idunn/config';
-import type { BackupTrialRunner, SqliteLease } from '@idunn/drivers';
+import type { BackupTrialRunner } from '@idunn/drivers';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import type { SqliteLease } from '@idunn/stores';
 import { directoryFinder, type OpenedBackups } from '../backups/backups.ts';
 import type { HostBackups } from '../backups/port.ts';
 import type { openMigration } from '../migration/migration.ts';

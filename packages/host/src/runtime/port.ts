@@ -4,12 +4,12 @@ import type {
   CopySandbox,
   ProcessDriver,
   SandboxAbilities,
-  SqliteLease,
   WiredWorkload,
   WorkloadDriverOptions,
 } from '@idunn/drivers';
 import type { Outcome, Refusal } from '@idunn/kernel';
 import type { DigestMemo, LocalReleaseOptions, RunnerPort } from '@idunn/release';
+import type { SqliteLease } from '@idunn/stores';
 import type { DriverTrial, FindSandbox } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { Projects } from '../projects/projects.ts';

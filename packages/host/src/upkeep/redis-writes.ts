@@ -1,7 +1,7 @@
 import type { RoutePort } from '@idunn/authority';
 import type { Plan } from '@idunn/config';
-import { probeRedisWrites, type RedisWrites } from '@idunn/drivers';
 import { type Evidence, SERVER_PASSWORD, unknown } from '@idunn/kernel';
+import { probeRedisWrites, type RedisWrites } from '@idunn/stores';
 import { readSecret } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 

@@ -1,20 +1,11 @@
 import { realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isStaticPlan } from '@idunn/config';
-import {
-  type AttendantDriver,
-  gitCachesOf,
-  grantFile,
-  removeActivations,
-  type ServerStores,
-  type SqliteLease,
-  serverFor,
-  storesFor,
-  usageOfActivations,
-} from '@idunn/drivers';
+import { type AttendantDriver, gitCachesOf, grantFile, removeActivations, usageOfActivations } from '@idunn/drivers';
 import { ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { auditInThread, releaseDirectory, removeBuilds } from '@idunn/release';
+import { type ServerStores, type SqliteLease, serverFor, storesFor } from '@idunn/stores';
 import { measureHeadroom, measureLoad } from '@idunn/system';
 import type { HostOptions } from '../options.ts';
 import type { TrafficDrivers } from '../routes/open-routes.ts';

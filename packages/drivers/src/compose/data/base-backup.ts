@@ -7,11 +7,10 @@ import type { Outcome } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { tarEntries } from '@idunn/release/tar';
+import { isInside } from '@idunn/stores';
+import { applyMetadata, type BlockWatch, metadataOf } from '@idunn/stores/exact';
 import { z } from 'zod';
 import { type Call, call, textOf } from '../../runtime/containers/http.ts';
-import { isInside } from '../../state/backups/manifest.ts';
-import type { BlockWatch } from '../../state/exact/blocks.ts';
-import { applyMetadata, metadataOf } from '../../state/exact/metadata.ts';
 import { type Freezable, processesOf } from './freezer.ts';
 
 const COMMAND = ['pg_basebackup', '--pgdata=-', '--format=tar', '--wal-method=fetch', '--checkpoint=fast', '-w'];

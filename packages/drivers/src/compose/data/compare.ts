@@ -1,10 +1,7 @@
 import { closeSync, openSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { pinSync } from '@idunn/kernel/trees';
-import { hasSameBytes } from '../../state/exact/blocks.ts';
-import { type MirrorEntry, stampOf } from '../../state/exact/mirror-index.ts';
-import { bytesOf, rawPath } from '../../state/exact/names.ts';
-import { walkTree } from '../../state/exact/walk.ts';
+import { bytesOf, hasSameBytes, type MirrorEntry, rawPath, stampOf, walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths } from './orders.ts';
 
 const sizeOf = ({ children }: MirrorEntry): number =>

@@ -4,10 +4,20 @@ import { setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
-import { mirror, type PassOrders } from '../../state/exact/mirror.ts';
-import { distrust, dropIndex, readIndex, SYNCED_SINGLY, syncCopy, writeIndex } from '../../state/exact/mirror-index.ts';
-import { type RawPath, rawPath, readable } from '../../state/exact/names.ts';
-import { systemCalls } from '../../state/exact/system-calls.ts';
+import {
+  distrust,
+  dropIndex,
+  mirror,
+  type PassOrders,
+  type RawPath,
+  rawPath,
+  readable,
+  readIndex,
+  SYNCED_SINGLY,
+  syncCopy,
+  systemCalls,
+  writeIndex,
+} from '@idunn/stores/exact';
 import { needsAnotherPass, type ServerCost } from './budget.ts';
 import { isAsCopied } from './compare.ts';
 import { whileFrozen } from './freeze.ts';

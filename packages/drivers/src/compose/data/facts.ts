@@ -1,6 +1,6 @@
 import type { StateContract } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import type { BackupFacts } from '../../state/backups/manifest.ts';
+import type { BackupFacts } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { readImageList } from '../images/list.ts';
 import type { FinishedCopy } from './project-copy.ts';

@@ -15,13 +15,22 @@ import {
 } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere } from '@idunn/kernel/state-files';
+import {
+  type BackupFacts,
+  type BackupFile,
+  type BackupManifest,
+  backupAt,
+  fileNameOf,
+  inParts,
+  MANIFEST,
+  PART_LIST,
+  removeBackup,
+  runArchiver,
+  type Scratch,
+  sharedIn,
+} from '@idunn/stores';
 import { makeDirectory, namesIn, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
-import { type BackupFile, backupAt, fileNameOf, removeBackup } from '../../state/backups/directory.ts';
-import { type BackupFacts, type BackupManifest, MANIFEST } from '../../state/backups/manifest.ts';
-import { inParts, PART_LIST, sharedIn } from '../../state/backups/parts/layout.ts';
-import { runArchiver } from '../../state/backups/run-archiver.ts';
-import type { Scratch } from '../../state/backups/scratch.ts';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, projectDirectory } from '../names.ts';
 import { snapshotRoot } from './snapshot-place.ts';

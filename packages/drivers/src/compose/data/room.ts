@@ -1,7 +1,7 @@
 import { statfsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { roomOf } from '../../state/copy/sparse.ts';
-import { walkTree } from '../../state/exact/walk.ts';
+import { roomOf } from '@idunn/stores/copy/sparse';
+import { walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths, NoSpace } from './orders.ts';
 
 /** What a copy leaves free for the running containers. */

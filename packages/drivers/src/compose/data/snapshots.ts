@@ -16,13 +16,9 @@ import {
 } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
+import { type BackupFile, backupAt, migrationFacts, positionOf, stateOf, whyImmovable } from '@idunn/stores';
 import { GrantStore } from '../../runtime/rehearsal/migrate/grant-store.ts';
 import { whyNotFenced } from '../../runtime/rehearsal/migrate/stores.ts';
-import { type BackupFile, backupAt } from '../../state/backups/directory.ts';
-import { migrationFacts } from '../../state/backups/manifest.ts';
-import { whyImmovable } from '../../state/backups/obstacles.ts';
-import { stateOf } from '../../state/backups/stores.ts';
-import { positionOf } from '../../state/backups/take.ts';
 import { dataDirectory } from '../names.ts';
 import { endUpgrade, upgradeLive } from '../postgres/live.ts';
 import { FREEZE_BUDGET_MS } from './budget.ts';

@@ -1,12 +1,8 @@
 // The trial of a project's backup. Idunn knows none of its databases, so only a start on the data proves it.
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type BackupManifest, backupAt, isObstacle, runArchiver, stateOf } from '@idunn/stores';
 import { makeDirectory } from '@idunn/system/files';
 import { type BackupFindings, type BackupTrialRequest, unloaded } from '../../runtime/rehearsal/migrate/try-backup.ts';
-import { backupAt } from '../../state/backups/directory.ts';
-import type { BackupManifest } from '../../state/backups/manifest.ts';
-import { runArchiver } from '../../state/backups/run-archiver.ts';
-import { stateOf } from '../../state/backups/stores.ts';
-import { isObstacle } from '../../state/backups/warnings.ts';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory } from '../names.ts';
 import { readMemo } from '../trial/memo.ts';

@@ -4,7 +4,7 @@ import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleaseProgress } from '@idunn/release';
-import { stateOf } from '../../state/backups/stores.ts';
+import { stateOf } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { prepareProject } from '../run/prepare.ts';

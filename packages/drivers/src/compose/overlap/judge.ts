@@ -2,9 +2,8 @@
 import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
+import { bounded, stateOf } from '@idunn/stores';
 import { kernelFile } from '@idunn/system';
-import { stateOf } from '../../state/backups/stores.ts';
-import { bounded } from '../../state/copy/findings.ts';
 import type { ComposeContext } from '../context.ts';
 import { controlOf, processesOf } from '../data/freezer.ts';
 import type { ComposeModel } from '../model.ts';

@@ -1,7 +1,7 @@
 // The upgrade as a deployment's migration: after the snapshot, which the engine restores if this fails.
 import type { MigrationEnd, MigrationGrant } from '@idunn/authority';
 import { messageOf } from '@idunn/kernel';
-import { stateOf } from '../../state/backups/stores.ts';
+import { stateOf } from '@idunn/stores';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';
 import { livePlacement } from '../names.ts';

@@ -2,8 +2,8 @@
 
 import type { LaunchContract } from '@idunn/config';
 import { messageOf } from '@idunn/kernel';
+import type { ProjectTrimOrders } from '@idunn/stores';
 import type { ScrubRequest } from '../../runtime/rehearsal/migrate/scrub-backup.ts';
-import type { ProjectTrimOrders } from '../../state/scrub/trim-project.ts';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';
 import { mountsInData } from '../run/mounts.ts';

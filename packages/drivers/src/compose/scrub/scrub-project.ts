@@ -1,11 +1,9 @@
 // Turns a backup of a project into one that a preview may have. Only a whole result leaves the scratch directory.
 import { join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type BackupManifest, runArchiver, stateOf } from '@idunn/stores';
 import { makeDirectory, placePrivate } from '@idunn/system/files';
 import { SCRUB_LIMIT_MS, type ScrubBackup, scrubbedFacts } from '../../runtime/rehearsal/migrate/scrub-backup.ts';
-import type { BackupManifest } from '../../state/backups/manifest.ts';
-import { runArchiver } from '../../state/backups/run-archiver.ts';
-import { stateOf } from '../../state/backups/stores.ts';
 import { orThrow } from '../data/base-backup.ts';
 import type { ProjectStore } from '../data/store.ts';
 import { dataDirectory } from '../names.ts';

@@ -1,7 +1,7 @@
 // Turns what happened on the copy into the findings of a rehearsal. Pure.
 import type { DatabaseFindings, MigrationRehearsal } from '@idunn/authority';
 import { type Plan, projectOf } from '@idunn/config';
-import { bounded } from '../../state/copy/findings.ts';
+import { bounded } from '@idunn/stores';
 import type { ProjectWrites } from '../watch/status.ts';
 import type { PassedTrial } from './after-start.ts';
 import { describeLeftOut, type LeftOut } from './selection.ts';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { lstat, readdir, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { walkTree } from '@idunn/stores/exact';
 import { namesIn } from '@idunn/system/files';
-import { walkTree } from '../../state/exact/walk.ts';
 import type { RunnableProject } from '../ports.ts';
 import { below, pathsOf } from '../run/storage.ts';
 

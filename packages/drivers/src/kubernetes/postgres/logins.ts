@@ -1,7 +1,6 @@
 import { isLoopback, type StateContract } from '@idunn/config';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { addressOf, parseUrl } from '../../state/postgres/url.ts';
-import type { DatabaseLogins } from '../../state/store/port.ts';
+import { addressOf, type DatabaseLogins, parseUrl } from '@idunn/stores';
 
 /** Refuses each URL that would lead a pod to itself instead of the server. */
 export const loginsForPods = (logins: DatabaseLogins): DatabaseLogins => ({

@@ -1,9 +1,9 @@
 import { podContractOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { readRootCertificates } from '@idunn/stores';
 import { activationFiles } from '../../runtime/activations/activation-directory.ts';
 import { keptValues } from '../../runtime/activations/secrets.ts';
 import type { StartRequest } from '../../runtime/supervisor/start-request.ts';
-import { readRootCertificates } from '../../state/server/certificates.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import { labelsOf, objectName, type PodOwner } from '../names.ts';
 import type { KubeLabels, KubeSet } from '../objects.ts';

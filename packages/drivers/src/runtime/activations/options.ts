@@ -1,7 +1,7 @@
 import type { LaunchRequest } from '@idunn/authority';
 import type { Clock, Digest, Outcome, SigningKey, Timers } from '@idunn/kernel';
+import type { DatabaseLogins } from '@idunn/stores';
 import type { SecretSources } from '@idunn/system';
-import type { DatabaseLogins } from '../../state/store/port.ts';
 import type { ObserverEndpoint } from './launch-document.ts';
 
 /** Options common to all workload drivers. Paths are absolute and local. */

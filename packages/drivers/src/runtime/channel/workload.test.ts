@@ -6,7 +6,7 @@ import type { ChannelEvent, ProcessHandle } from '@idunn/authority';
 import { channelPortContract } from '@idunn/authority/testing';
 import type { StateContract } from '@idunn/config';
 import { publicKeyOf, randomIds } from '@idunn/kernel';
-import { createSqliteLease } from '../../state/sqlite-lease/driver.ts';
+import { createSqliteLease } from '@idunn/stores';
 import { Bench, GROUPS, must } from '../process/testing/bench.ts';
 import { createChannelDriver } from './driver.ts';
 

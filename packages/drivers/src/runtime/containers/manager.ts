@@ -16,10 +16,9 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
+import { inspectRoot, seedStore } from '@idunn/stores';
 import { readArgv } from '@idunn/system/linux/proc';
 import { rangeOf } from '@idunn/system/user/id-range';
-import { inspectRoot } from '../../state/sqlite-lease/store-file.ts';
-import { seedStore } from '../../state/store/seed.ts';
 import { activationFiles } from '../activations/activation-directory.ts';
 import { SECRETS_INSIDE } from '../process/gate/orders.ts';
 import { managedFiles } from '../process/join/joined-files.ts';

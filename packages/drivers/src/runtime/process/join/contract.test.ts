@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { after, describe, type TestContext } from 'node:test';
 import { companionPortContract, type JoinHarness, jobPortContract } from '@idunn/authority/testing';
 import { digestBytes } from '@idunn/kernel';
-import { createSqliteLease } from '../../../state/sqlite-lease/driver.ts';
+import { createSqliteLease } from '@idunn/stores';
 import { createJobs } from '../../activations/jobs.ts';
 import { createProcessDriver, type ProcessDriver } from '../driver.ts';
 import { GatedBench } from '../gate/testing/gated-bench.ts';

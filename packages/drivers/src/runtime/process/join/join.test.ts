@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { LaunchContract } from '@idunn/config';
-import { createSqliteLease } from '../../../state/sqlite-lease/driver.ts';
+import { createSqliteLease } from '@idunn/stores';
 import type { JoinRequest } from '../../supervisor/joining.ts';
 import { createProcessDriver } from '../driver.ts';
 import { GatedBench } from '../gate/testing/gated-bench.ts';

@@ -1,5 +1,5 @@
 import { type Outcome, ok } from '@idunn/kernel';
-import { withOverlays } from '../../../state/copy/trial/overlays.ts';
+import { withOverlays } from '@idunn/stores';
 import { filesToReach, forwardDirectories, ownSocketsOf, withRelays } from '../database-relay/addresses.ts';
 import { behindRelay } from '../gate/launcher-birth.ts';
 import { executed } from '../launched.ts';

@@ -6,11 +6,11 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { workTimers } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ReleasePort } from '@idunn/release';
+import type { ConfinedBy } from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import { chooseUser, type FindSandbox, gatherSecrets, giveTo, letPass, openWay, variablesOf } from '@idunn/system';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere } from '@idunn/system/files';
 import type { RunsAs } from '@idunn/system/user/setpriv';
-import { stateOf } from '../../../state/backups/restore.ts';
-import type { ConfinedBy } from '../../../state/copy/trial/overlays.ts';
 import { launchWords } from '../../activations/launch-command.ts';
 import { logPathIn } from '../../activations/log-names.ts';
 import { LogKeeper, scrubLogs } from '../../activations/log-rotation.ts';

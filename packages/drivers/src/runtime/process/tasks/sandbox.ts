@@ -2,6 +2,7 @@
 
 import { dirname, join } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
+import { type OverlaidCopy, withOverlays } from '@idunn/stores';
 import {
   boundPaths,
   isBelow,
@@ -16,7 +17,6 @@ import {
   separated,
   TEMPORARY,
 } from '@idunn/system';
-import { type OverlaidCopy, withOverlays } from '../../../state/copy/trial/overlays.ts';
 import { sandboxMounts, type View } from '../writable/mounts.ts';
 
 /**

@@ -1,8 +1,8 @@
 import type { Exit } from '@idunn/authority';
 import type { ManagerContract, StateContract } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
+import type { OverlaidCopy } from '@idunn/stores';
 import type { RunsAs } from '@idunn/system/user/setpriv';
-import type { OverlaidCopy } from '../../../state/copy/trial/overlays.ts';
 import type { StartRequest } from '../../supervisor/start-request.ts';
 import type { ProcessFiles } from '../process-files.ts';
 

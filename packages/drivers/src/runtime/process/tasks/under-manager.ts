@@ -1,9 +1,9 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LaunchContract } from '@idunn/config';
+import { withOverlays } from '@idunn/stores';
 import { ifAllowed, isBelow, realPaths, SOCKET_DIRECTORIES, TEMPORARY } from '@idunn/system';
 import { isDirectory } from '@idunn/system/files';
-import { withOverlays } from '../../../state/copy/trial/overlays.ts';
 import type { ProcessManager } from '../../supervisor/manager.ts';
 import { ownSocketsOf } from '../database-relay/addresses.ts';
 import type { LaunchOrder } from '../managed/launch.ts';

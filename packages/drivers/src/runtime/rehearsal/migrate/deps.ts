@@ -1,9 +1,7 @@
 import type { WorkloadPort } from '@idunn/authority';
 import type { Clock } from '@idunn/kernel';
+import type { BackupDriver, ServerStores, SqliteLease } from '@idunn/stores';
 import type { InBackground } from '@idunn/system';
-import type { BackupDriver } from '../../../state/backups/driver.ts';
-import type { SqliteLease } from '../../../state/sqlite-lease/driver.ts';
-import type { ServerStores } from '../../../state/store/stores.ts';
 import type { MigrationTasks } from './tasks.ts';
 
 /** The dependencies shared by rehearsing and running a migration. */

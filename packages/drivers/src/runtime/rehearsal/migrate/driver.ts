@@ -12,13 +12,9 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
+import { type BackupFile, backUpFor, backupAt, type ServerMigration, serverFor, whyLiveUnshared } from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import { closeState, inForeground, openState, urgently } from '@idunn/system';
-import { backUpFor } from '../../../state/backups/before-migration.ts';
-import { type BackupFile, backupAt } from '../../../state/backups/directory.ts';
-import { stateOf } from '../../../state/backups/restore.ts';
-import { whyLiveUnshared } from '../../../state/sharing/findings.ts';
-import type { ServerMigration } from '../../../state/store/server-port.ts';
-import { serverFor } from '../../../state/store/stores.ts';
 import type { MigrationDeps } from './deps.ts';
 import { GrantStore } from './grant-store.ts';
 import { rehearseChange } from './rehearse.ts';

@@ -3,10 +3,9 @@ import { lstat, readdir } from 'node:fs/promises';
 import type { StateChange } from '@idunn/authority';
 import type { Outcome } from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
+import { type OverlayUse, onTrialCopy, type TrialCopy } from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import { withOwnerFirst } from '@idunn/system';
-import { stateOf } from '../../../state/backups/restore.ts';
-import type { OverlayUse } from '../../../state/copy/trial/fallback.ts';
-import { onTrialCopy, type TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
 import type { MigrationDeps } from './deps.ts';
 
 export interface CopyOrder {

@@ -2,10 +2,9 @@ import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { type MigrationBackup, type MigrationEnd, type MigrationGrant, undoOutlookSchema } from '@idunn/authority';
 import { readPlainFileSync } from '@idunn/kernel';
+import { databaseFingerprintSchema, syncDirectory } from '@idunn/stores';
 import { makeDirectory } from '@idunn/system/files';
 import { z } from 'zod';
-import { syncDirectory } from '../../../state/sqlite-lease/claim-file.ts';
-import { databaseFingerprintSchema } from '../../../state/store/fingerprint.ts';
 
 const fingerprintSchema = z.object({
   files: z.string().nullable().exactOptional(),

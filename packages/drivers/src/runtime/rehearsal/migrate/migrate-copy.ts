@@ -1,11 +1,8 @@
 import { traitsOf, withoutServer } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type OverlaidCopy, type RowCounts, runArchiver, serverFor } from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import { giveTo } from '@idunn/system';
-import { stateOf } from '../../../state/backups/restore.ts';
-import { runArchiver } from '../../../state/backups/run-archiver.ts';
-import type { RowCounts } from '../../../state/copy/copy-orders.ts';
-import type { OverlaidCopy } from '../../../state/copy/trial/overlays.ts';
-import { serverFor } from '../../../state/store/stores.ts';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintWithModes } from './files-copy.ts';
 import { checkStores } from './stores.ts';

@@ -4,12 +4,16 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
 import { digestBytes } from '@idunn/kernel';
-import { sqlAt } from '../../../state/backups/testing/postgres.ts';
-import { inSession } from '../../../state/postgres/connection.ts';
-import { readCatalog } from '../../../state/postgres/rehearsal/catalog.ts';
-import { rememberCatalog } from '../../../state/postgres/rehearsal/release-catalogs.ts';
-import { noPostgres, startPostgres, type TestPostgres } from '../../../state/postgres/testing/server.ts';
-import { CATALOG_LIMIT } from '../../../state/server/catalog.ts';
+import { inSession } from '@idunn/stores';
+import {
+  CATALOG_LIMIT,
+  noPostgres,
+  readCatalog,
+  rememberCatalog,
+  sqlAt,
+  startPostgres,
+  type TestPostgres,
+} from '@idunn/stores/testing';
 import { codeOf, must } from '../../process/testing/bench.ts';
 import { databaseBench, demand, NO_SANDBOX, signal } from './testing/database-bench.ts';
 

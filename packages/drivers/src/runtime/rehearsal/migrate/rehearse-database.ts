@@ -3,11 +3,15 @@ import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Plan, type RehearsalContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { stateOf } from '../../../state/backups/restore.ts';
-import { bounded, emptiedSince, warnOfEmptied } from '../../../state/copy/findings.ts';
-import { orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
-import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
-import type { ServerStorePort } from '../../../state/store/server-port.ts';
+import {
+  bounded,
+  emptiedSince,
+  orWithoutOverlays,
+  type ServerStorePort,
+  type TrialCopy,
+  warnOfEmptied,
+} from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
 import { migrateCopy } from './migrate-copy.ts';

@@ -1,10 +1,8 @@
 import type { StateChange } from '@idunn/authority';
 import { traitsOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import { stateOf } from '../../../state/backups/restore.ts';
-import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
-import { type SharingFindings, watchSchemas } from '../../../state/sharing/findings.ts';
-import type { TrialDatabase } from '../../../state/store/server-port.ts';
+import { type SharingFindings, type TrialCopy, type TrialDatabase, watchSchemas } from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf } from './files-copy.ts';
 

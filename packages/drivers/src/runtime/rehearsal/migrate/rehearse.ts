@@ -5,15 +5,19 @@ import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { traitsOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
-import { backUpFor, prepareFor } from '../../../state/backups/before-migration.ts';
-import type { BackupManifest } from '../../../state/backups/manifest.ts';
-import { whyImmovable } from '../../../state/backups/obstacles.ts';
-import { stateOf } from '../../../state/backups/restore.ts';
-import { emptiedSince, warnOfEmptied } from '../../../state/copy/findings.ts';
-import { orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
-import type { TrialCopy } from '../../../state/copy/trial/trial-copy.ts';
-import { inspectRoot } from '../../../state/sqlite-lease/store-file.ts';
-import { serverFor } from '../../../state/store/stores.ts';
+import {
+  type BackupManifest,
+  backUpFor,
+  emptiedSince,
+  inspectRoot,
+  orWithoutOverlays,
+  prepareFor,
+  serverFor,
+  type TrialCopy,
+  warnOfEmptied,
+  whyImmovable,
+} from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
 import { type CopyRun, migrateCopy } from './migrate-copy.ts';

@@ -5,14 +5,10 @@ import type { DatabaseAccess } from '@idunn/authority';
 import { inLocalContainer, isServerKind, type Plan, type PreviewSettings, type StateContract } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
+import { type BackupFacts, type BackupManifest, runArchiver, schemaIn, serverFor, stateOf } from '@idunn/stores';
 import { giveTo, inForeground, letPass, takeBack } from '@idunn/system';
 import { placePrivate } from '@idunn/system/files';
 import { RESTING, restingRange } from '@idunn/system/user/id-range';
-import type { BackupFacts, BackupManifest } from '../../../state/backups/manifest.ts';
-import { runArchiver } from '../../../state/backups/run-archiver.ts';
-import { schemaIn } from '../../../state/backups/schema-in.ts';
-import { stateOf } from '../../../state/backups/stores.ts';
-import { serverFor } from '../../../state/store/stores.ts';
 import type { MigrationDeps } from './deps.ts';
 
 export const SCRUB_LIMIT_MS = 3_600_000;

@@ -7,16 +7,22 @@ import { type Outcome, ok } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
+import {
+  type CopyAnswer,
+  carry,
+  INCOMING,
+  isRestoring,
+  type RowCounts,
+  replacedIn,
+  runArchiver,
+  runCopier,
+  type SqliteLease,
+  syncRemaining,
+  whyImmovable,
+} from '@idunn/stores';
+import { stateOf } from '@idunn/stores/backups/restore';
 import { takeBack } from '@idunn/system';
 import type { RunsAs } from '@idunn/system/user/setpriv';
-import { whyImmovable } from '../../../state/backups/obstacles.ts';
-import { carry, stateOf } from '../../../state/backups/restore.ts';
-import { runArchiver } from '../../../state/backups/run-archiver.ts';
-import type { CopyAnswer, RowCounts } from '../../../state/copy/copy-orders.ts';
-import { runCopier } from '../../../state/copy/run-copier.ts';
-import type { SqliteLease } from '../../../state/sqlite-lease/driver.ts';
-import { INCOMING, isRestoring, replacedIn } from '../../../state/sqlite-lease/exchange.ts';
-import { syncRemaining } from '../../../state/store/sync-remaining.ts';
 import type { MigrationDeps } from './deps.ts';
 
 /** Why the state is not fenced; `null` if the lease has this epoch, and no holder unless `overlap` allows one. */

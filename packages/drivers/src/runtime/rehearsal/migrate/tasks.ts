@@ -1,8 +1,8 @@
 import type { DatabaseAccess, MigrationEnd, StateChange } from '@idunn/authority';
 import { companionLaunch, type LaunchContract, type Plan } from '@idunn/config';
 import type { Outcome, Refusal } from '@idunn/kernel';
+import type { ConfinedBy, OverlaidCopy } from '@idunn/stores';
 import type { RunsAs } from '@idunn/system/user/setpriv';
-import type { ConfinedBy, OverlaidCopy } from '../../../state/copy/trial/overlays.ts';
 
 /** How a migration runs programs. The runtime implements it. */
 export interface MigrationTasks {

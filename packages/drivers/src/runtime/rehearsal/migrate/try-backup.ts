@@ -2,17 +2,21 @@ import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { inLocalContainer, isServerKind, type Plan } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import {
+  type BackupCounts,
+  type BackupManifest,
+  backupAt,
+  isObstacle,
+  isSnapshotNote,
+  type LoadedDump,
+  runArchiver,
+  serverFor,
+  stateOf,
+  uncompared,
+  whyCountsDiffer,
+} from '@idunn/stores';
 import { channelInGrants, inForeground, letPass, withOwnerFirst } from '@idunn/system';
 import { unlinkIfThere } from '@idunn/system/files';
-import { type BackupCounts, uncompared, whyCountsDiffer } from '../../../state/backups/counts.ts';
-import { backupAt } from '../../../state/backups/directory.ts';
-import type { BackupManifest } from '../../../state/backups/manifest.ts';
-import { runArchiver } from '../../../state/backups/run-archiver.ts';
-import { isSnapshotNote } from '../../../state/backups/snapshot-note.ts';
-import { stateOf } from '../../../state/backups/stores.ts';
-import { isObstacle } from '../../../state/backups/warnings.ts';
-import type { LoadedDump } from '../../../state/store/server-port.ts';
-import { serverFor } from '../../../state/store/stores.ts';
 import type { MigrationDeps } from './deps.ts';
 import type { MigrationTasks } from './tasks.ts';
 

@@ -1,12 +1,15 @@
 import type { MigrationGrant, UndoOutlook } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
-import type { BackupManifest } from '../../../state/backups/manifest.ts';
-import { whyImmovable, whyNoRoomBeside } from '../../../state/backups/obstacles.ts';
-import { stateOf } from '../../../state/backups/stores.ts';
-import { isSameDatabase } from '../../../state/store/fingerprint.ts';
-import type { ServerUndo } from '../../../state/store/server-port.ts';
-import { serverFor } from '../../../state/store/stores.ts';
+import {
+  type BackupManifest,
+  isSameDatabase,
+  type ServerUndo,
+  serverFor,
+  stateOf,
+  whyImmovable,
+  whyNoRoomBeside,
+} from '@idunn/stores';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf } from './files-copy.ts';
 import type { StateFingerprint } from './grant-store.ts';

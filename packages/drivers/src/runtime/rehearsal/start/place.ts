@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removeTree } from '@idunn/kernel/ownership';
+import { removeTrialCopy } from '@idunn/stores';
 import { namesIn } from '@idunn/system/files';
-import { removeTrialCopy } from '../../../state/copy/trial/trial-copy.ts';
 import { isSegment } from '../../activations/activation-directory.ts';
 import { type ProcessFiles, processFiles } from '../../process/process-files.ts';
 

@@ -5,6 +5,7 @@ import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
+import { type OverlayUse, onTrialCopy, orWithoutOverlays } from '@idunn/stores';
 import {
   chooseUser,
   createSandboxFinder,
@@ -14,8 +15,6 @@ import {
   withOwnerFirst,
 } from '@idunn/system';
 import { readOwnIfThere } from '@idunn/system/files';
-import { type OverlayUse, orWithoutOverlays } from '../../../state/copy/trial/fallback.ts';
-import { onTrialCopy } from '../../../state/copy/trial/trial-copy.ts';
 import { redactorFor, redactText, tailOf } from '../../activations/log-file.ts';
 import { LogKeeper } from '../../activations/log-rotation.ts';
 import type { PortRange, Ports } from '../../activations/ports.ts';

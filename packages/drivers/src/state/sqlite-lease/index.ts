@@ -1,1 +1,0 @@
-export { createSqliteLease, type SqliteLease } from './driver.ts';
