@@ -7,8 +7,8 @@ export const PROGRAMS = [
   'attendant/visitor',
   'daemon/check-files',
   'daemon/main',
-  'daemon/records-tool/main',
-  'daemon/new-service/examiner',
+  'daemon/data/records-tool/main',
+  'daemon/apps/new-service/examiner',
   'drivers/compose/data/data-copier',
   'drivers/compose/data/freeze-guard',
   'drivers/traffic/acme/orderer',
@@ -39,6 +39,8 @@ export const PROGRAMS = [
  * its package with this one.
  */
 export const FORMER_PATHS = {
+  'daemon/new-service/examiner': 'daemon/apps/new-service/examiner',
+  'daemon/records-tool/main': 'daemon/data/records-tool/main',
   'drivers/state/sqlite-lease/worker': 'stores/sqlite-lease/worker',
   'drivers/state/sharing/inspector': 'stores/sharing/inspector',
   'drivers/state/copy/copier': 'stores/copy/copier',

@@ -21,7 +21,7 @@ const nameOf = ({ $ref = '' }: Schema): string => $ref.replace(/.*\//, '');
 /** Each route with what it takes. What it answers is only named: docs/reference/json.md explains the fields. */
 export async function apiSections(): Promise<readonly string[]> {
   const { paths, components } = (
-    await imported<() => Document>('daemon/src/api/openapi/document.ts', 'openApiDocument')
+    await imported<() => Document>('daemon/src/access/api/openapi/document.ts', 'openApiDocument')
   )();
   const resolved = (schema: Schema): Schema =>
     JSON.parse(JSON.stringify(schema), (_, value: Schema | null) =>

@@ -21,13 +21,13 @@ export const NARROW_SWEEPS = pathsOf({
 });
 
 /** Below `packages`. CI always runs them, because any change to a record can break them. */
-export const STORED_DATA = ['daemon/src/golden-data', 'daemon/src/golden-app'];
+export const STORED_DATA = ['daemon/src/core/golden-data', 'daemon/src/core/golden-app'];
 
 /** Below `packages`. CI runs them in its slice, and first where a file beside them has changed. */
 export const SLOW_UNITS = pathsOf({
   'attendant/src': 'rehearser',
-  'daemon/src/backups': 'fleet-restore',
-  'daemon/src/region': 'packages standby',
+  'daemon/src/data/backups': 'fleet-restore',
+  'daemon/src/hosts/region': 'packages standby',
   'drivers/src/build/bubblewrap': 'runner egress/egress',
   'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',
   'drivers/src/build/runner': 'authorized kept-stage sealing second-build sharing step-cache tools',

@@ -20,7 +20,7 @@ test('a schema that lacks a value or a field which the daemon sends does not com
       return [path, readFileSync(path, 'utf8').replace(cut, '')];
     }),
   );
-  const views = join(ROOT, 'packages/daemon/src/api/views.ts');
+  const views = join(ROOT, 'packages/daemon/src/access/api/views.ts');
   const config = join(ROOT, 'tsconfig.json');
   texts.set(config, JSON.stringify({ extends: './tsconfig.tests.json', include: [views] }));
   const api = new API({ cwd: ROOT, fs: { readFile: (path) => texts.get(path) } });

@@ -18,7 +18,7 @@ test('the rule sees each way to a machine driver, and lets types and the fleetâ€
     'packages/host/src/a.ts': "import { lease } from '@idunn/drivers';",
     'packages/agent/src/a.ts': "import { git, type Lease, lease as taken } from '@idunn/drivers';",
     'packages/daemon/src/b.ts': "await import('@idunn/drivers/nomad'); agents.at(name);",
-    'packages/daemon/src/machines/c.ts': "import type { Lease } from '@idunn/drivers'; agents.at(name);",
+    'packages/daemon/src/hosts/machines/c.ts': "import type { Lease } from '@idunn/drivers'; agents.at(name);",
   };
   const repository = repositoryOf(new Map(Object.entries(texts)));
   assert.deepEqual(machineDriverUses(repository), [

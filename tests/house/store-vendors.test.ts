@@ -38,10 +38,10 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'config/plan/server-store.ts',
     'schemas/plan/traits.ts',
   ],
-  'runs a server’s client': ['daemon/exec/service.ts', 'drivers/runtime/process/exec/sql-client.ts'],
+  'runs a server’s client': ['daemon/apps/exec/service.ts', 'drivers/runtime/process/exec/sql-client.ts'],
   'does on the page what `init` does, or rewrites what it wrote': [
-    'daemon/new-service/examine.ts',
-    'daemon/variables/own-database.ts',
+    'daemon/apps/new-service/examine.ts',
+    'daemon/apps/variables/own-database.ts',
   ],
   'reads a format of a package that stands alone': [
     'ladder/places/data.ts',

@@ -16,8 +16,8 @@ import { draftFacts } from '@idunn/host';
 import { systemClock, systemTimers } from '@idunn/kernel';
 import { checkDraft, type DraftAnswer, readFleet } from '@idunn/release';
 import { z } from 'zod';
-import { MACHINE } from './machine.ts';
-import { machineAccess, readImage } from './registry/images.ts';
+import { machineAccess, readImage } from './deploy/registry/images.ts';
+import { MACHINE } from './hosts/machine.ts';
 
 const draft = z.strictObject({ file: z.string(), text: z.string() });
 const request = z.looseObject({

@@ -18,13 +18,13 @@ import {
   systemTimers,
 } from '@idunn/kernel';
 import { isCollectedHandle } from '@idunn/kernel/helper';
-import { problemOf } from './api/answer.ts';
-import { compose } from './compose.ts';
-import { type DaemonHost, openDaemonContext } from './context.ts';
-import { ending } from './ending.ts';
-import { fileLog } from './file-log.ts';
-import { MACHINE } from './machine.ts';
-import { notifyReady } from './systemd.ts';
+import { problemOf } from './access/api/answer.ts';
+import { compose } from './core/compose.ts';
+import { type DaemonHost, openDaemonContext } from './core/context.ts';
+import { ending } from './core/ending.ts';
+import { fileLog } from './core/file-log.ts';
+import { notifyReady } from './core/systemd.ts';
+import { MACHINE } from './hosts/machine.ts';
 
 const USAGE = 'usage: main.js --fleet DIRECTORY [--ready-descriptor NUMBER | --systemd]\n';
 

@@ -3,9 +3,9 @@ import { homedir } from 'node:os';
 import { ok, ownUser, randomIds, refused, risingId, systemClock, systemTimers } from '@idunn/kernel';
 
 const built = (name) => import(new URL(`../../../packages/daemon/dist/${name}.js`, import.meta.url).href);
-const modules = ['compose', 'context', 'file-log', 'machine', 'previews/data'];
+const modules = ['core/compose', 'core/context', 'core/file-log', 'hosts/machine', 'apps/previews/data'];
 const [{ compose }, { openDaemonContext }, { fileLog }, { MACHINE }, data] = await Promise.all(modules.map(built));
-const { resultOf } = await built('new-service/add');
+const { resultOf } = await built('apps/new-service/add');
 
 function must(outcome) {
   if (!outcome.ok) throw new Error(outcome.refusal.reason);

@@ -57,7 +57,9 @@ export function machineDriverUses(repository: Repository): readonly string[] {
 /** The files outside `machines/` that ask whether a machine has an agent. */
 export const agentLookups = ({ files }: Repository): readonly string[] =>
   [...files.values()]
-    .filter(({ path, role }) => role === 'product' && path.startsWith(DAEMON) && !path.startsWith(`${DAEMON}machines/`))
+    .filter(
+      ({ path, role }) => role === 'product' && path.startsWith(DAEMON) && !path.startsWith(`${DAEMON}hosts/machines/`),
+    )
     .flatMap(({ path, code }) => (/\bagents\.at\(/.test(code) ? [path] : []));
 
 const isOfMachine = (path: string): boolean => MACHINE.test(path) && !FLEET.test(path);

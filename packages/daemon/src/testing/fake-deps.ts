@@ -2,7 +2,7 @@ import type { Command, EngineApi, EngineEvent, OperationReceipt, TargetView, Tra
 import type { AuthorizationAnswer } from '@idunn/client';
 import { type Clock, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { orderAdmitted } from '@idunn/readiness';
-import type { ApiParts } from '../api/deps.ts';
+import type { ApiParts } from '../access/api/deps.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const digestOf = (digit: string): `sha256:${string}` => `sha256:${digit.repeat(64)}`;

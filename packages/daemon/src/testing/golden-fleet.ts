@@ -8,10 +8,10 @@ import { goldenDirectory } from '@idunn/drivers/testing';
 import { openRecordStore, ownUser, type RecordKind, systemClock, systemTimers } from '@idunn/kernel';
 import { given } from '@idunn/kernel/testing';
 import { createSecretStore, openKeyring } from '@idunn/system';
-import { ALL_KINDS, RECORDS } from '../context.ts';
-import type { MaintenanceContext } from '../records-tool/context.ts';
-import { unpackFleet } from '../records-tool/unpack.ts';
-import { admittedDossier } from '../verify/dossier.ts';
+import { ALL_KINDS, RECORDS } from '../core/context.ts';
+import type { MaintenanceContext } from '../data/records-tool/context.ts';
+import { unpackFleet } from '../data/records-tool/unpack.ts';
+import { admittedDossier } from '../deploy/verify/dossier.ts';
 import { goldenFile } from './golden.ts';
 
 /** The objects of a golden bucket, by key. */

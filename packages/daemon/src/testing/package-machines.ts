@@ -38,9 +38,9 @@ import {
 } from '@idunn/replication/packages';
 import { readSecret } from '@idunn/system';
 import { pino } from 'pino';
-import { type DaemonContext, openDaemonContext } from '../context.ts';
-import { admitBindings } from '../fleet/admit-bindings.ts';
-import { memberRecords } from '../region/member-records.ts';
+import { type DaemonContext, openDaemonContext } from '../core/context.ts';
+import { admitBindings } from '../core/fleet/admit-bindings.ts';
+import { memberRecords } from '../hosts/region/member-records.ts';
 
 const RECIPE = `schema = "idunn.recipe/v1"
 target = "shop"

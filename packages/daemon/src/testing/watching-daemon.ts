@@ -1,19 +1,19 @@
 // The daemon's real watch, replay, restart and advice on variables, around an engine that has simulated ports.
 import type { Command, EngineApi, EnginePorts } from '@idunn/authority';
 import { type BindingDocument, explicitWaits } from '@idunn/config';
-import type { ApiParts } from '../api/deps.ts';
-import { submitRestart } from '../api/restart.ts';
-import type { DaemonContext } from '../context.ts';
-import type { Drivers } from '../drivers.ts';
-import { releaseParts } from '../releases.ts';
-import { replay } from '../replay/replay.ts';
-import { variablesOfRelease } from '../variables/from-release.ts';
-import { rolledBackWarning } from '../variables/rolled-back.ts';
-import { admittedDossier } from '../verify/dossier.ts';
-import { causeOf, remedyOf } from '../watch/report.ts';
-import { watchDeployment } from '../watch/watch.ts';
-import { DeploymentWatches } from '../watch/watches.ts';
-import { worldOf } from '../watch/world.ts';
+import type { ApiParts } from '../access/api/deps.ts';
+import { submitRestart } from '../access/api/restart.ts';
+import { variablesOfRelease } from '../apps/variables/from-release.ts';
+import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
+import type { DaemonContext } from '../core/context.ts';
+import type { Drivers } from '../core/drivers.ts';
+import { releaseParts } from '../deploy/releases.ts';
+import { replay } from '../deploy/replay/replay.ts';
+import { admittedDossier } from '../deploy/verify/dossier.ts';
+import { causeOf, remedyOf } from '../deploy/watch/report.ts';
+import { watchDeployment } from '../deploy/watch/watch.ts';
+import { DeploymentWatches } from '../deploy/watch/watches.ts';
+import { worldOf } from '../deploy/watch/world.ts';
 
 const WATCH_MS = 300_000;
 

@@ -20,7 +20,7 @@ interface Document {
 
 /** The API as its OpenAPI document describes it. A test of the daemon holds that document against the server. */
 export async function apiSurface(): Promise<Pick<Surface, 'types' | 'requests' | 'answers'>> {
-  const document = await imported<() => Document>('daemon/src/api/openapi/document.ts', 'openApiDocument');
+  const document = await imported<() => Document>('daemon/src/access/api/openapi/document.ts', 'openApiDocument');
   const { paths, components } = document();
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(
@@ -49,9 +49,9 @@ const byType = (content: Content): Tree =>
 
 /** What each gate lets through. Of the page also the role that a route needs, where that is fixed. */
 export async function permitEntries(commands: Entries): Promise<Entries> {
-  const page = await imported<object>('daemon/src/page/permit.ts', 'ROUTES');
-  const tenant = await imported<object>('daemon/src/tenants/permit.ts', 'TENANT_ROUTES');
-  const views = readFileSync(join(ROOT, 'packages/daemon/src/tenants/views.ts'), 'utf8');
+  const page = await imported<object>('daemon/src/access/page/permit.ts', 'ROUTES');
+  const tenant = await imported<object>('daemon/src/access/tenants/permit.ts', 'TENANT_ROUTES');
+  const views = readFileSync(join(ROOT, 'packages/daemon/src/access/tenants/views.ts'), 'utf8');
   const ofTenant = await imported<ReadonlySet<string>>('cli/src/tenant.ts', 'TENANT_COMMANDS');
   const isRemote = await imported<(command: string, options: []) => boolean>(
     'cli/src/remote/reach.ts',

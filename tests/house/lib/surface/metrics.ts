@@ -13,7 +13,10 @@ interface Metric {
 
 /** Every metric that the daemon registers. A scrape would show the labels only of those that have a sample. */
 export async function metricEntries(): Promise<Entries> {
-  const metricsOf = await imported<(sources: object) => unknown>('daemon/src/telemetry/metrics.ts', 'metricsOf');
+  const metricsOf = await imported<(sources: object) => unknown>(
+    'daemon/src/monitoring/telemetry/metrics.ts',
+    'metricsOf',
+  );
   const { Registry } = createRequire(join(ROOT, 'packages/daemon/package.json'))('prom-client') as {
     Registry: { prototype: { registerMetric(metric: Metric): void } };
   };

@@ -1,0 +1,55 @@
+import { once } from 'node:events';
+import { API_HEADER, API_VERSION } from '@idunn/client';
+import type { FastifyInstance } from 'fastify';
+import { backupsAfter, withBackupPath } from '../../data/backups/own-backup.ts';
+import { initFromPage } from '../../data/offsite/from-page.ts';
+import { NOT_CONFIGURED } from '../../data/offsite/settings.ts';
+import type { ApiParts } from './deps.ts';
+import { hiddenUntilMs } from './history.ts';
+import { isSession } from './requester.ts';
+import { type KnowsTarget, serving } from './serve.ts';
+
+/** A backup moves neither lease nor route, so it is not a transaction. It is aborted if its client disconnects. */
+export function backupRoutes(
+  server: FastifyInstance,
+  parts: ApiParts,
+  knows: KnowsTarget,
+  knowsAtHome: KnowsTarget,
+): void {
+  const { backups, offsite } = parts;
+  const serve = serving(server, parts);
+  serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
+  serve('verifyBackup', { knows }, async ({ body, request, signal }) => {
+    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    return found.ok ? backups.check(body.target, found.value.file, signal) : found;
+  });
+  serve('tryBackup', { knows }, async ({ body, request, by, signal }) => {
+    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    return found.ok ? backups.try({ ...found.value, by: await by() }, signal) : found;
+  });
+  serve('openBackup', { knows }, async ({ body, request, by, signal, reply }) => {
+    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    if (!found.ok) return found;
+    const ended = await backups.open({ ...found.value, by: await by() }, signal, async (opened, ending) => {
+      reply.hijack();
+      const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: API_VERSION };
+      reply.raw.writeHead(200, headers).write(`${JSON.stringify(opened)}\n`);
+      if (!ending.aborted) await once(ending, 'abort');
+      reply.raw.end();
+    });
+    return ended.ok || reply.sent ? null : ended;
+  });
+  serve('listBackups', { knows }, async ({ params: { target }, request }) =>
+    backupsAfter(parts, target, await hiddenUntilMs(parts, request, target)),
+  );
+  serve('getOffsite', {}, async () => offsite?.list() ?? NOT_CONFIGURED);
+  serve('initOffsite', {}, async ({ body, request, by }) => {
+    if (offsite === undefined) return NOT_CONFIGURED;
+    return isSession(request) ? initFromPage(parts.domains.context, offsite, { body, by }) : offsite.init(body);
+  });
+  serve('importService', {}, async ({ body, by }) => offsite?.importService(body, await by()) ?? NOT_CONFIGURED);
+  serve('backUpOffsite', {}, async ({ by, signal, request }) => {
+    // Leaving the page must not cancel this, or a new bucket would get only the older backups.
+    return offsite?.backUp(await by(), isSession(request) ? undefined : signal) ?? NOT_CONFIGURED;
+  });
+}

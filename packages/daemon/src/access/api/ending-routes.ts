@@ -1,0 +1,54 @@
+import type { Command, Withdrawal } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { FastifyInstance } from 'fastify';
+import { OBSERVER_TARGET } from '../../core/context.ts';
+import { notAttached } from '../../hosts/machines/refusals.ts';
+import type { ApiParts } from './deps.ts';
+import { type KnowsTarget, serving } from './serve.ts';
+
+const observerNeeded = (): Outcome<never> =>
+  refused(refusal('observer-needed', 'The observer is part of Idunn, and no deployment can finish without it.'));
+
+/** The engine would wait for a silent machine, also for a target that never ran there. */
+async function previewOf(
+  { ending, machines }: { readonly ending: ApiParts['ending']; readonly machines?: ApiParts['machines'] },
+  asked: Parameters<ApiParts['ending']['removal']>[0],
+): ReturnType<ApiParts['ending']['removal']> {
+  const machine = machines?.of(asked.target);
+  return machine?.state === 'silent' ? refused(notAttached(machine.name, 'cluster' in machine)) : ending.removal(asked);
+}
+
+/** Whether a command may go to the engine. `known` says whether the fleet has its target. */
+export async function checkCommand(
+  { ending, adoptions, secrets, machines }: Pick<ApiParts, 'ending' | 'adoptions' | 'secrets' | 'machines'>,
+  command: Command | Withdrawal,
+  known: Outcome<'known'>,
+): Promise<Outcome<unknown>> {
+  if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
+  const free = 'target' in command ? adoptions?.admit(command) : undefined;
+  if (free?.ok === false) return free;
+  const needsMachine = command.kind === 'restore' || command.kind === 'scale';
+  const unable = needsMachine ? machines?.whyRefused?.(command.target, command.kind) : null;
+  if (unable) return refused(unable);
+  if (command.kind !== 'down' && command.kind !== 'remove') return known;
+  if (command.target === OBSERVER_TARGET) return observerNeeded();
+  // The engine answers a repeat, also when nothing is left of the target (I12).
+  if (command.kind === 'remove' && (await ending.isRepeat(command.operationId))) return ok('repeat');
+  if (!known.ok || command.kind !== 'remove') return known;
+  // I9: a removal deletes the target's secrets, and even an optional dependent cannot restart without its credential.
+  const dependents = (await secrets.dependents?.(command.target)) ?? [];
+  if (dependents.length === 0) return previewOf({ ending, machines }, command);
+  const reason = `${command.target} is needed by ${dependents.join(', ')} for a credential.`;
+  const remedy = 'Take those down first, or deploy them without the dependency.';
+  return refused(refusal('provider-in-use', reason, { remedy }));
+}
+
+export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
+  const serve = serving(server, parts);
+  serve('previewRemoval', {}, async ({ params: { target }, query }) => {
+    const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
+    const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
+    return free.ok ? previewOf(parts, { target, ...query }) : free;
+  });
+  serve('endFleet', {}, async ({ body, by }) => parts.ending.endFleet(body.removed, await by()));
+}

@@ -1,0 +1,130 @@
+import type { ReleaseView, Requester } from '@idunn/authority';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
+import { OBSERVER_TARGET } from '../../core/context.ts';
+import type { ApiParts } from './deps.ts';
+import type { LifeChange, ListedLife, Lives, ShownLife } from './lives.ts';
+import { forwarded, visitors, whoAsks } from './requester.ts';
+import { type ParsedRequest, serving } from './serve.ts';
+
+/** How long the answer to a revocation waits for the build to be gone, unless the request says otherwise. */
+const REVOKE_WAIT_MS = 60_000;
+
+type Sees = (target: string) => boolean;
+type Build = Pick<ListedLife, 'build' | 'sealedFor' | 'source'> & {
+  readonly uses: readonly { readonly target: string }[];
+};
+
+/** A tenant's socket sees its own targets. Everybody else sees all. */
+const sightOf = ({ raw }: FastifyRequest): Sees | undefined => visitors.get(raw)?.sees;
+const targetsOf = ({ sealedFor, uses }: Build): string[] => [sealedFor ?? [], uses.map(({ target }) => target)].flat();
+const hasSourceOf = ({ source: a }: Build, { source: b }: Build): boolean => a.tree === b.tree && a.recipe === b.recipe;
+const unknownBuild = (named: string): Refusal => refusal('release-unknown', `No build begins with ${named}.`);
+const operatorOnly = (reason: string): Refusal =>
+  refusal('operator-only', reason, { remedy: 'Ask the operator to run this command.' });
+
+export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
+  async function livesFor(request: FastifyRequest): Promise<Lives> {
+    const [by, sees] = [await whoAsks(parts, request), sightOf(request)];
+    const here = ownLives(parts, by, sees);
+    const all = parts.region?.lives?.(here, by, forwarded.has(request.raw)) ?? here;
+    return sees === undefined ? all : tenantLives(all, sees);
+  }
+  const change = async (
+    { request, params }: Pick<ParsedRequest<'getLife'>, 'request' | 'params'>,
+    asked: LifeChange,
+    waitMs = 0,
+  ) => (await livesFor(request)).change(params.build, asked, waitMs);
+
+  const serve = serving(server, parts);
+  serve('listLives', {}, async ({ request }) => ok(await (await livesFor(request)).list()));
+  serve('getLife', {}, async ({ request, query, params }) =>
+    (await livesFor(request)).show(params.build, query.waitMs),
+  );
+  serve('revokeBuild', {}, (asked) => {
+    const { waitMs = REVOKE_WAIT_MS, ...body } = asked.body;
+    return change(asked, { ...body, verb: 'revoke' }, waitMs);
+  });
+  const bodyIsOptional = { preValidation: async (request: FastifyRequest) => void (request.body ??= {}) };
+  serve('retireBuild', bodyIsOptional, (asked) => change(asked, { ...asked.body, verb: 'retire' }));
+  serve('admitBuild', {}, (asked) => change(asked, { ...asked.body, verb: 'admit' }));
+}
+
+function ownLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): Lives {
+  const { releases } = engine;
+  const show: Lives['show'] = async (build, waitMs) => {
+    const found = await releases.show(build, waitMs);
+    if (!found.ok) return found;
+    // In this order, so that the version is never newer than the record.
+    const stateVersion = await engine.stateVersion();
+    const all = await releases.list();
+    const view = all.find((one) => one.build === found.value.build) ?? found.value;
+    const sameSource = all
+      .filter((one) => one !== view && one.state !== 'revoked' && hasSourceOf(one, view) && one.uses.length > 0)
+      .map((one) => one.build);
+    const uses = view.uses.map((use) => {
+      const trust = found.value.uses.find(({ plan }) => plan === use.plan)?.trust;
+      return trust === undefined ? use : { ...use, trust };
+    });
+    return ok({ schema: 'idunn.release-life/v1', stateVersion, ...lifeOf({ ...view, uses }), sameSource });
+  };
+  return {
+    show,
+    async list() {
+      const stateVersion = await engine.stateVersion();
+      const builds = (await releases.list()).filter((view) => view.sealedFor !== OBSERVER_TARGET).map(lifeOf);
+      return { schema: 'idunn.release-list/v1', stateVersion, builds };
+    },
+    async change(build, asked, waitMs) {
+      // A tenant never overrules the operator, not even through another member.
+      const whyForbidden = (view: ReleaseView): Refusal | null =>
+        by.tenant !== 'local' && view.state !== 'admitted' && view.tenant !== by.tenant
+          ? operatorOnly(`${view.actor} has ${view.state} this build.`)
+          : whyShared([view], sees);
+      const changed = await releases.change({ ...asked, ...by, build, whyForbidden });
+      if (!changed.ok) return changed;
+      const shown = await show(changed.value.build, waitMs);
+      return shown.ok ? ok({ ...shown.value, changed: changed.value.changed }) : shown;
+    },
+  };
+}
+
+const whyShared = (builds: readonly Build[], sees: Sees | undefined): Refusal | null =>
+  sees === undefined || builds.flatMap(targetsOf).every(sees)
+    ? null
+    : operatorOnly('Others use this build or its source too.');
+
+/** A tenant sees only its own builds, and may change only those that no other tenant uses. */
+function tenantLives(all: Lives, sees: Sees): Lives {
+  const isVisible = (life: ListedLife): boolean => targetsOf(life).some(sees);
+  const visiblePart = <L extends ListedLife>(life: L): L => ({
+    ...life,
+    sealedFor: life.sealedFor !== null && sees(life.sealedFor) ? life.sealedFor : null,
+    failure: targetsOf(life).every(sees) ? life.failure : null,
+    uses: life.uses.filter(({ target }) => sees(target)),
+    unseen: life.unseen.filter(({ target }) => sees(target)),
+  });
+  async function answer(named: string, shown: Outcome<ShownLife>): Promise<Outcome<ShownLife>> {
+    if (!shown.ok) return shown;
+    if (!isVisible(shown.value)) return refused(unknownBuild(named));
+    const others = shown.value.sameSource.length === 0 ? [] : (await all.list()).builds;
+    const own = others.filter(({ uses }) => uses.some(({ target }) => sees(target))).map(({ build }) => build);
+    return ok({ ...visiblePart(shown.value), sameSource: shown.value.sameSource.filter((one) => own.includes(one)) });
+  }
+  return {
+    list: () => all.list().then((list) => ({ ...list, builds: list.builds.filter(isVisible).map(visiblePart) })),
+    show: async (build, waitMs) => answer(build, await all.show(build, waitMs)),
+    async change(named, asked, waitMs) {
+      const [found, { builds }] = await Promise.all([all.show(named, 0), all.list()]);
+      if (!found.ok) return found;
+      if (!isVisible(found.value)) return refused(unknownBuild(named));
+      // A revocation also blocks other builds of the same source.
+      const why = whyShared([found.value, ...builds.filter((one) => hasSourceOf(one, found.value))], sees);
+      return why === null ? answer(named, await all.change(found.value.build, asked, waitMs)) : refused(why);
+    },
+  };
+}
+
+function lifeOf({ tenant: _tenant, reason, uses, ...open }: ReleaseView): ListedLife {
+  return { ...open, reason: reason ?? null, uses: uses.map(({ plan: _plan, ...use }) => use) };
+}

@@ -1,0 +1,172 @@
+import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
+import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
+import type { Outcome } from '@idunn/kernel';
+import { sharedRead } from '@idunn/kernel/ownership';
+import { healthWith, isSettled, troubleOf } from '../../apps/project-views.ts';
+import { OBSERVER_TARGET } from '../../core/context.ts';
+import { openBatches } from '../../deploy/batches/view.ts';
+import { withDependencies } from '../../deploy/graph/view.ts';
+import { isInUse } from '../../hosts/machines/checks.ts';
+import type { ApiParts } from './deps.ts';
+import { targetStatusOf } from './views.ts';
+
+/** If more targets have changed, all are read in one pass. */
+const CHANGED_LIMIT = 100;
+
+export type ReadTarget = DeepReadonly<TargetStatus>;
+
+export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>> {
+  const stateVersion = await parts.engine.stateVersion();
+  // Reload the files first, so that the engine knows the current targets. An unreadable file hides no running target.
+  const bound = await parts.fleet(WHOLE_FLEET);
+  const targets = await readTargets(parts);
+  return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
+}
+
+/** Reads the status with one target in it, or with none if there is no such target. The rest is the whole fleet's. */
+export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepReadonly<Status>> {
+  /** Each service's separation, which changes only when a release is admitted or stopped. `null` until it is needed. */
+  let known: Map<string, Status['separation']> | null = null;
+  const changed = new Set<string>();
+  parts.engine.subscribe((told) => {
+    if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) changed.add(told.target);
+  });
+  const separation = sharedRead(async (): Promise<Status['separation']> => {
+    const [before, due] = [known, [...changed]];
+    changed.clear();
+    // After a failed read, everything is read again.
+    known = null;
+    const read = await readTargets(parts, before === null || due.length > CHANGED_LIMIT ? undefined : due);
+    known = before ?? new Map();
+    for (const target of due) known.delete(target);
+    for (const one of read.filter(isService)) known.set(one.target, separationOf(one));
+    return weakestAmong([...known.values()]);
+  });
+  return async (target) => {
+    const stateVersion = await parts.engine.stateVersion();
+    const bound = await parts.fleet(target);
+    const [read, lastHour] = await Promise.all([readTargets(parts, [target]), parts.usage.lastHour(target)]);
+    const writes = (read[0] && (await parts.writes?.(target, read[0].admitted?.activation))) ?? [];
+    const targets = read.map((one) => ({
+      ...one,
+      ...(lastHour && { lastHour }),
+      ...(writes.length > 0 && { writes }),
+    }));
+    const fleet = await readFleetStatus(parts, bound, targets);
+    const isWeakest = targets.some(isService) && fleet.separation === 'same-user';
+    return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), stateVersion, targets };
+  };
+}
+
+/** Every target, or those of `only` that exist, by name. */
+export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
+  const verdicts = parts.watching?.verdictCount?.();
+  const targets = await readOnce(parts, only);
+  // A watch that gave its verdict during the read would be shown without its incident.
+  return verdicts === parts.watching?.verdictCount?.() ? targets : readOnce(parts, only);
+}
+
+async function readOnce(parts: ApiParts, only: readonly string[] | undefined): Promise<ReadTarget[]> {
+  const adoptions = parts.adoptions?.look();
+  const [attended, views] = await Promise.all([parts.attended(only), viewsOf(parts, only)]);
+  const runsAs = await parts.runsAs(views);
+  const needs = await parts.graphViews?.dependencies(views);
+  const projects = new Map(
+    await Promise.all(
+      views.map(async (one) => [one.target, await parts.projectOf?.(one.target, isSettled(one))] as const),
+    ),
+  );
+  return views
+    .toSorted((a, b) => a.target.localeCompare(b.target))
+    .map((view) => {
+      const adoption = adoptions?.get(view.target);
+      const asleep = view.admitted !== null && parts.sleep.isAsleep(view.target);
+      // The providers of a service that sleeps may sleep too.
+      const byRole = asleep ? undefined : needs?.get(view.target);
+      const dependencies = byRole?.admitted ?? byRole?.candidate ?? [];
+      const incarnations = view.incarnations.map((one) => withDependencies(one, byRole));
+      const commit = (view.admitted ?? view.static ?? view.down)?.revision ?? null;
+      const commitSubject = commit === null ? undefined : parts.subjectOf?.(view.target, commit);
+      const maintenance = parts.routes.maintenanceOf(view.target);
+      const poll = parts.polling?.statusOf(view.target);
+      const followedTags = parts.tags?.statusOf(view.target, view.transaction ? undefined : view.admitted?.incarnation);
+      const backupTrial = parts.backups.trialOf(view.target);
+      const hasData = view.away === undefined && (view.admitted ?? view.down) !== undefined;
+      const possibleLoss = hasData && parts.offsite?.possibleLoss(view.target);
+      const project = projects.get(view.target);
+      const detail = project && view.admitted !== null ? troubleOf(project) : undefined;
+      const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
+      const watch = parts.watching?.statusOf(view.target);
+      const move = parts.moves?.statusOf(view.target);
+      const more = {
+        ...(move && { move }),
+        ...(symptom && { symptom }),
+        ...(watch && { watch }),
+        ...(backupTrial && { backupTrial }),
+        ...(possibleLoss && { possibleLoss }),
+        ...(maintenance && { maintenance }),
+        ...(poll && { poll }),
+        ...(followedTags && { followedTags }),
+        ...(adoption && { adoption }),
+        ...(dependencies.length > 0 && { dependencies }),
+        ...(commitSubject && { commitSubject }),
+        ...(parts.isImage?.(view.target) && { isImage: true as const }),
+        ...parts.appOf?.(view.target),
+      };
+      const machine = parts.machines?.of(view.target);
+      const own = targetStatusOf(
+        { ...view, incarnations },
+        attended[view.target],
+        runsAs[view.target],
+        machine,
+        asleep,
+      );
+      return { ...own, ...more, ...(project && { project, health: healthWith(own.health, project) }) };
+    });
+}
+
+async function viewsOf({ engine }: ApiParts, only?: readonly string[]): Promise<readonly TargetView[]> {
+  if (only === undefined) return engine.targets();
+  const views = await Promise.all(only.map((target) => engine.target(target)));
+  return views.filter((view) => view !== null);
+}
+
+/** The fleet-wide part of the status. */
+export async function readFleetStatus(
+  parts: ApiParts,
+  bound: Outcome<FleetAnswer>,
+  targets: readonly ReadTarget[],
+): Promise<DeepReadonly<FleetStatus>> {
+  const { version, build, pid, startedAt, fleet, machine, directory } = await parts.version();
+  const region = parts.region?.view() ?? null;
+  const machines = (await parts.machines?.list())?.machines.filter(isInUse) ?? [];
+  return {
+    schema: 'idunn.status/v1',
+    fleet,
+    machine,
+    directory,
+    daemon: { version, ...(build === undefined ? {} : { build }), pid, startedAt },
+    separation: weakestAmong(targets.filter(isService).map(separationOf)),
+    faults: bound.ok ? bound.value.faults : [],
+    incidents: parts.engine
+      .incidents()
+      .filter(({ subject }) => subject === WHOLE_FLEET)
+      .map(({ code, subject, since, detail, remedy }) => ({ code, subject, since, detail, remedy })),
+    ...(await openBatches(parts.engine.batches)),
+    ...(parts.hasLadder?.() && { hasLadder: true as const }),
+    ...(region === null ? {} : { region }),
+    ...(machines.length === 0 ? {} : { machines }),
+  };
+}
+
+const isService = (one: ReadTarget): boolean => one.admitted !== null && one.target !== OBSERVER_TARGET;
+
+/** Pods share no process and no file, whatever their users are. */
+const separationOf = ({ runsAs, machine }: ReadTarget): Status['separation'] =>
+  machine?.cluster ? 'user-per-workload' : (runsAs?.separation ?? 'same-user');
+
+/** The weakest user separation of all admitted services. With none admitted, it is the lowest level. */
+function weakestAmong(found: readonly Status['separation'][]): Status['separation'] {
+  if (found.length === 0 || found.includes('same-user')) return 'same-user';
+  return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
+}

@@ -1,0 +1,109 @@
+import { type EngineApi, MachineSilent, servedSite, WHOLE_FLEET } from '@idunn/authority';
+import { podContractOf, type RouteContract } from '@idunn/config';
+import type { CertificatePort } from '@idunn/host';
+import { DASHBOARD, dashboardRoute, readDomain } from '../../access/page/domain-record.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord, readStaticPlan } from '../../core/records.ts';
+import { admittedDossier } from '../../deploy/verify/dossier.ts';
+import type { Hosts } from '../../hosts/machines/hosts.ts';
+import { CertificateKeeper, type CertifiedRoute, type KeptName } from './renewer.ts';
+import { Wildcards } from './wildcards.ts';
+
+const ADDRESSES_SHOWN = 6;
+
+/** One keeper for each machine. Each machine places its own orders, because its router answers the challenges. */
+export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine: EngineApi) {
+  const { fleet, machine, store, log } = context;
+  const keepers = new Map<string, CertificateKeeper>();
+  const wildcards = new Wildcards(context, hosts, {
+    report,
+    orderEnded() {
+      for (const keeper of keepers.values()) keeper.follow([], false);
+    },
+  });
+  /** The dashboard and the wildcards share one incident. */
+  const sharedDetails = new Map<string, string | null>();
+
+  function report(target: string, detail: string | null): void {
+    if (target !== DASHBOARD && target !== WHOLE_FLEET) return engine.reportCertificates(target, detail);
+    sharedDetails.set(target, detail);
+    engine.reportCertificates(WHOLE_FLEET, [...sharedDetails.values()].filter(Boolean).join(' ') || null);
+  }
+
+  async function routeOf(target: string, on: string): Promise<RouteContract | null> {
+    if (target === DASHBOARD) {
+      const domain = on === machine.name ? await readDomain(store) : null;
+      return domain && dashboardRoute(domain);
+    }
+    const record = await readRecord(store, 'target', target);
+    const flip = record && servedSite(record);
+    const plan = flip ? await readStaticPlan(store, flip.plan) : (await admittedDossier(store, target))?.plan;
+    // In a cluster, cert-manager orders the certificates.
+    if (plan) return plan.machine === on && podContractOf(plan.launch) === null ? plan.route : null;
+    // Records from a backup may not know a site that is still served.
+    return on === machine.name ? hosts.local.routeOfSite(target) : null;
+  }
+
+  function open(name: string): CertificateKeeper {
+    const port = (): CertificatePort => {
+      const { certificates } = hosts.on(name);
+      if (certificates === undefined) throw new MachineSilent(name);
+      return certificates;
+    };
+    return new CertificateKeeper({
+      acme: {
+        read: async (...asked) => port().read(...asked),
+        order: async (...asked) => port().order(...asked),
+        noteFailure: async (...asked) => port().noteFailure(...asked),
+        close: () => hosts.local.certificates.close(),
+      },
+      authority: () => fleet.last.fleet.acme ?? null,
+      routeOf: (target) => routeOf(target, name),
+      reload: async () => (await port().reload()).ok,
+      report,
+      wildcards: { look: () => wildcards.look(), copy: (wildcard, host) => wildcards.copy(wildcard, host, name) },
+      whereIs: async (route) =>
+        whereIs(
+          route,
+          (await hosts
+            .on(name)
+            .certificates?.addresses()
+            .catch(() => [])) ?? [],
+        ),
+      clock: machine.clock,
+      timers: machine.timers,
+      log: (text) => log.info({ part: 'certificates', machine: name }, text),
+    });
+  }
+
+  return {
+    wildcards,
+    /** Every keeper gets every target, because a target may have moved. */
+    follow(targets: readonly string[], isDeployed: boolean): void {
+      for (const name of new Set(targets.map((target) => engine.machineOf(target)))) {
+        if (!keepers.has(name)) keepers.set(name, open(name));
+      }
+      for (const keeper of keepers.values()) keeper.follow(targets, isDeployed);
+    },
+    /** The names of a silent machine are left out. Throws `MachineSilent` if `renew` may be one of them. */
+    async look(renew?: string): Promise<readonly KeptName[]> {
+      const orSilence = (fault: unknown) => (fault instanceof MachineSilent ? fault : Promise.reject(fault));
+      const answers = await Promise.all(
+        [wildcards, ...keepers.values()].map((one) => one.look(renew).catch(orSilence)),
+      );
+      const kept = answers.flatMap((one) => (one instanceof MachineSilent ? [] : one));
+      const silence = answers.find((one) => one instanceof MachineSilent);
+      if (silence && renew !== undefined && !kept.some(({ name }) => name === renew)) throw silence;
+      return kept;
+    },
+    async stop(): Promise<void> {
+      await Promise.all([wildcards, ...keepers.values()].map((keeper) => keeper.stop()));
+    },
+  };
+}
+
+function whereIs({ listen, redirect }: CertifiedRoute, addresses: readonly string[]): string {
+  const places = [listen ?? [], redirect ?? []].flat().map(({ host, port }) => `${host}:${port}`);
+  const machine = addresses.length === 0 ? '' : `; this machine has ${addresses.slice(0, ADDRESSES_SHOWN).join(', ')}`;
+  return `The route listens on ${places.join(' and ')}${machine}.`;
+}

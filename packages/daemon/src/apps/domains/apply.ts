@@ -1,0 +1,103 @@
+import { askedEntry, keyOf, type Requester } from '@idunn/authority';
+import type { RouteChange } from '@idunn/client';
+import { type BindingDocument, bindTogether, parseBinding, pinnedRef, placedIn, refusedFaults } from '@idunn/config';
+import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
+import { checkCommand } from '../../access/api/ending-routes.ts';
+import { type DomainDeps, readLive } from './list.ts';
+
+/** A command for any service of the fleet invalidates the preconditions of an attempt. */
+const DEPLOY_ATTEMPTS = 8;
+
+export interface RouteEdit {
+  readonly text: string;
+  readonly history: readonly { readonly kind: string; readonly body: Readonly<Record<string, string>> }[];
+  readonly deploys: boolean;
+  readonly by: Requester;
+}
+
+/** A binding's file as it was read. Its text need not be valid. */
+export interface SavedBinding {
+  readonly binding: { readonly target: string };
+  readonly document: { readonly file: string; readonly text: string };
+}
+
+export const othersThan = ({ context }: Pick<DomainDeps, 'context'>, target: string): readonly BindingDocument[] =>
+  [...context.fleet.last.fleet.bindings.values()].filter(({ binding }) => binding.target !== target);
+
+/** Parses a new text of a binding. A conflict in a saved file could invalidate another service's binding instead. */
+export function parseEdited(
+  deps: Pick<DomainDeps, 'context'>,
+  bound: SavedBinding,
+  text: string,
+): Outcome<BindingDocument> {
+  const parsed = parseBinding(text, bound.document.file);
+  if (!parsed.ok) return parsed;
+  const edited = placedIn(deps.context.fleet.last.fleet.clusters, parsed.value);
+  const { faults } = bindTogether([...othersThan(deps, bound.binding.target), edited]);
+  return faults.length === 0 ? ok(edited) : refusedFaults(faults);
+}
+
+/**
+ * Saves the edit, and deploys the live commit with it. If that deployment cannot begin, as when port 443 is taken, the
+ * old text returns. The new one would block every later deployment.
+ */
+export async function applyEdit(
+  deps: DomainDeps,
+  bound: SavedBinding,
+  { text, history, deploys, by }: RouteEdit,
+): Promise<Outcome<RouteChange['deployment']>> {
+  const { store, machine, fleet } = deps.context;
+  const { target } = bound.binding;
+  const edited = parseEdited(deps, bound, text);
+  if (!edited.ok) return edited;
+  // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
+  const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
+  const { plan, atWork } = await readLive(deps, target);
+  if (deploys && atWork !== undefined) {
+    return refused(
+      refusal('deployment-under-way', `Another change of ${target} is still running; nothing was changed.`),
+    );
+  }
+  const atMs = machine.clock.wallMs();
+  const written = await rewriteBinding(bound, text);
+  if (!written.ok) return written;
+  // Some faults, such as an unknown tenant, show only when the whole fleet is read.
+  const reading = await fleet.readFor(target);
+  const up = deploys && plan && { target, ref: pinnedRef(plan), ...by };
+  const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation) : ok(null);
+  const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
+  await fleet.read(target);
+  if (isUndone) return refused({ ...deployed.refusal, reason: `Nothing was changed. ${deployed.refusal.reason}` });
+  // By these digests the page knows that nobody else has edited a service that it has added.
+  const digests = plan === undefined && { before: digestBytes(bound.document.text), digest: digestBytes(text) };
+  const entries = history.map(({ kind, body }, at) =>
+    askedEntry(by, { kind, body: { ...body, ...(at === 0 && digests) }, subject: target, atMs }),
+  );
+  const result = entries.length === 0 ? null : await store.commit({ mutations: [], history: entries });
+  if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
+  return deployed;
+}
+
+/** Submits an `up`, unless another command for the service was accepted after `generation` was read. */
+export async function deploy(
+  { parts, context: { store, machine }, signal }: DomainDeps,
+  request: Requester & { readonly target: string; readonly ref: string },
+  generation: number,
+): Promise<Outcome<RouteChange['deployment']>> {
+  const planned = await parts.plan(request.target, request.ref, signal);
+  if (!planned.ok) return planned;
+  for (let attempt = 1; ; attempt++) {
+    const operationId = risingId(machine.ids, machine.clock, 'op');
+    const up = {
+      ...request,
+      kind: 'up',
+      operationId,
+      expect: { generation, stateVersion: await store.stateVersion() },
+    } as const;
+    const checked = await checkCommand(parts, up, ok('known'));
+    const receipt = checked.ok ? await parts.engine.submit(up) : checked;
+    if (receipt.ok) return ok({ transaction: receipt.value.transaction, operationId, ref: request.ref });
+    if (receipt.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return receipt;
+  }
+}

@@ -1,0 +1,22 @@
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { FleetSource } from '../../core/fleet/fleet-source.ts';
+
+const TABLE = '\n[acme]\ndirectory = "https://acme-v02.api.letsencrypt.org/directory"\nagree_to_terms = true\n';
+
+/** Adds Let's Encrypt to a valid fleet.toml that names no certificate authority, if a person agreed to its terms. */
+export async function ensureAuthority(fleet: FleetSource, hasAgreed: boolean): Promise<Outcome<'named'>> {
+  if ((await fleet.read()).fleet.acme !== undefined) return ok('named');
+  const file = join(fleet.directory, 'fleet.toml');
+  const not = (reason: string, remedy: string): Outcome<never> =>
+    refused(refusal('acme-not-configured', reason, { remedy }));
+  if (!hasAgreed) {
+    const reason = 'Certificates from Let’s Encrypt need your consent to https://letsencrypt.org/repository/.';
+    return not(reason, `Add --agree-to-terms, or name another authority under [acme] in ${file}.`);
+  }
+  const failure = await appendFile(file, TABLE).then(() => null, String);
+  if (failure !== null) return not(`${file} was not changed: ${failure}.`, `Add these lines to it:${TABLE}`);
+  await fleet.read();
+  return ok('named');
+}

@@ -1,0 +1,160 @@
+import { dirname } from 'node:path';
+import type { Requester } from '@idunn/authority';
+import type { ChangeDomainsRequest, RouteChange, SetPasswordRequest } from '@idunn/client';
+import {
+  type BindingDocument,
+  isClusterBinding,
+  isStaticBinding,
+  placesOfBinding,
+  refusedCell,
+  withSetting,
+} from '@idunn/config';
+import { loginDigest, loginHash } from '@idunn/drivers';
+import { freePort } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { readDomain } from '../../access/page/domain-record.ts';
+import { applyEdit, othersThan, parseEdited } from './apply.ts';
+import { ensureAuthority } from './authority.ts';
+import { callersOf, domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
+import { addressOf, withHostVariables } from './host-variables.ts';
+import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from './list.ts';
+import { twinOf } from './name.ts';
+import { setOpenPort } from './open-port.ts';
+
+const unable = (reason: string, remedy: string): Outcome<never> =>
+  refused(refusal('route-feature-unsupported', reason, { remedy }));
+
+/** Reads a binding whose route can have the feature. A static site gets its route with its first domain. */
+async function readRouted(
+  deps: DomainDeps,
+  target: string,
+  feature: 'password' | 'name-redirects' | null,
+): Promise<Outcome<BindingDocument>> {
+  await deps.context.fleet.read();
+  const bound = await readBound(deps, target);
+  if (!bound.ok) return bound;
+  const { binding } = bound.value;
+  if (binding.route ? binding.route.protocol !== 'http' : feature === 'password' || !isStaticBinding(binding)) {
+    const remedy = `If it is a web app, give it a [route] with protocol = "http": idunn edit ${target}`;
+    return unable(`Idunn routes no HTTP requests to ${target}.`, remedy);
+  }
+  const cell = feature && refusedCell(feature, placesOfBinding(binding));
+  return cell ? unable(`This needs Idunn’s own router, which is not in front of ${target}.`, cell.wayOut) : bound;
+}
+
+const callersIn = (deps: DomainDeps, { binding }: BindingDocument): readonly string[] =>
+  callersOf(
+    binding,
+    othersThan(deps, binding.target).map((one) => one.binding),
+  );
+
+function consequences(deps: DomainDeps, before: BindingDocument, after: BindingDocument): string[] {
+  const [from, to] = [addressOf(before), addressOf(after)];
+  const { target, route } = after.binding;
+  if (from === to || from === '') return [];
+  const old = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
+  const kept = route?.internal ?? before.binding.route?.internal;
+  return [
+    `The address of ${target} changes from ${old} to ${to}${to.includes('//127.') ? ', which is not public' : ''}.`,
+    ...callersIn(deps, after).map((one) =>
+      kept
+        ? `${one} still reaches it at ${kept.host}:${kept.port}.`
+        : `${one} has a link to the old address. Run idunn up ${one} next.`,
+    ),
+  ];
+}
+
+export async function changeDomains(
+  deps: DomainDeps,
+  target: string,
+  request: ChangeDomainsRequest,
+  by: Requester,
+): Promise<Outcome<RouteChange>> {
+  const read = await readRouted(deps, target, request.redirect === true ? 'name-redirects' : null);
+  if (!read.ok) return read;
+  const [bound, { binding, document }] = [read.value, read.value];
+  const { openPort, deploys = true, add = [], remove = [] } = request;
+  if (openPort !== undefined) {
+    if (add.length + remove.length === 0) return setOpenPort(deps, bound, { openPort, deploys }, by);
+    return refused(refusal('request-invalid', 'One request changes either the domains or the port.'));
+  }
+  const wanted = requestedDomains(binding, (await readLive(deps, target)).plan?.route?.names ?? [], request);
+  if (!wanted.ok) return wanted;
+  const [before, { domains, added }] = [domainsIn(binding), wanted.value];
+  const { fleet, store } = deps.context;
+  const ofPage = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
+  const others = othersThan(deps, target).map((one) => one.binding);
+  for (const name of added.filter((one) => !before.has(one))) {
+    const holder = ofPage.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
+    if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
+  }
+  if (domains.size === 0 && isClusterBinding(binding) && binding.route?.prefixes !== undefined) {
+    return unable(
+      `The ingress would serve ${target} under every name.`,
+      `Take prefixes out first, with idunn edit ${target}.`,
+    );
+  }
+  const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
+  const edited = parseEdited(deps, bound, withDomains(bound, domains, others, localPort));
+  if (!edited.ok) return edited;
+  const hasAcme = edited.value.binding.route?.tls?.acme === true;
+  if (added.length > 0 && hasAcme && !isClusterBinding(binding)) {
+    const authority = await ensureAuthority(fleet, request.agreeToTerms === true);
+    if (!authority.ok) return authority;
+  }
+  const changed = [...domains].filter(([name, to]) => before.get(name) !== to);
+  const removed = [...before.keys()].filter((name) => !domains.has(name));
+  const history = [
+    ...changed.map(([name, to]) => ({ kind: 'domain.added', body: { name, ...(to !== null && { redirectsTo: to }) } })),
+    ...removed.map((name) => ({ kind: 'domain.removed', body: { name } })),
+  ];
+  const variables = withHostVariables(bound, edited.value);
+  const notes = [
+    ...changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`),
+    ...removed.map((name) => `Removed ${name}.`),
+    ...consequences(deps, bound, edited.value),
+    ...openPortNotes(edited.value.binding.route),
+    ...variables.notes,
+    ...added
+      .filter((name) => /^www\.|^[^.]+\.[^.]+$/.test(name) && !domains.has(twinOf(name)))
+      .map((name) => `To redirect ${twinOf(name)} to it too: idunn domain add ${target} ${name} --redirect`),
+    ...(hasAcme ? [] : added.map((name) => `Idunn orders no certificate for ${target}. Yours must cover ${name}.`)),
+  ];
+  const { check } = await dnsChecker(deps, edited.value.binding);
+  const dns = await Promise.all(added.map((name) => check(name)));
+  const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by });
+  return applied.ok ? ok({ schema: 'idunn.route-change/v1', target, notes, dns, deployment: applied.value }) : applied;
+}
+
+export async function setPassword(
+  deps: DomainDeps,
+  target: string,
+  { login, deploys = true }: SetPasswordRequest,
+  by: Requester,
+): Promise<Outcome<RouteChange>> {
+  const bound = await readRouted(deps, target, login && 'password');
+  if (!bound.ok) return bound;
+  const {
+    binding: { route },
+    document,
+  } = bound.value;
+  const salt = deps.context.machine.ids.fresh('salt').slice('salt-'.length);
+  const hash = login && (await loginHash(loginDigest(`${login.user}:${login.password}`), salt));
+  const text = withSetting(document.text, 'route', 'password', login && tomlOf({ user: login.user, hash }));
+  const entry = login ? { kind: 'password.set', body: { user: login.user } } : { kind: 'password.removed', body: {} };
+  const notes = login
+    ? [
+        `Saved the password of ${target}. The user name is ${login.user}.`,
+        ...(route?.tls ? [] : ['Without HTTPS, browsers send it unencrypted.']),
+        ...callersIn(deps, bound.value).map((one) => `${one} has a link to ${target}, and needs the password too.`),
+      ]
+    : [route?.password ? `Removed the password of ${target}.` : `No password is saved for ${target}.`];
+  const applied = await applyEdit(deps, bound.value, {
+    text,
+    history: text === document.text ? [] : [entry],
+    deploys,
+    by,
+  });
+  if (!applied.ok) return applied;
+  return ok({ schema: 'idunn.route-change/v1', target, notes, dns: [], deployment: applied.value });
+}

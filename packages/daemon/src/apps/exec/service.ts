@@ -1,0 +1,178 @@
+import type { EngineApi, Requester } from '@idunn/authority';
+import type { ExecInput, ExecRequest } from '@idunn/client';
+import { projectOf } from '@idunn/config';
+import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
+import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { OBSERVER_TARGET } from '../../core/context.ts';
+import type { Dossier } from '../../deploy/verify/dossier.ts';
+import { asRefused } from '../../hosts/machines/refusals.ts';
+import { databaseCommand } from './project-database.ts';
+import type { ExecRegistry } from './registry.ts';
+import { whyNoTerminal } from './terminal-reach.ts';
+
+/** The limit on concurrent commands. Each costs a Node process that supervises it. */
+export const EXEC_LIMIT = 16;
+
+export interface ExecSession extends Omit<RunningExec, 'ended'> {
+  readonly run: string;
+  readonly activation: string;
+  /** Resolves when the command's end is recorded; `refusal` says why Idunn ended it. */
+  readonly ended: Promise<{ readonly exitCode: number | null; readonly refusal: Refusal | null }>;
+}
+
+/** Returns false if the command takes no more input. */
+export async function sendInput(session: ExecSession, input: ExecInput): Promise<boolean> {
+  if (input.kind === 'stdin') return session.write(Buffer.from(input.data, 'base64'));
+  if (input.kind === 'end') session.endInput();
+  else if (input.kind === 'resize') session.resize(input);
+  else session.signal(input.signal);
+  return true;
+}
+
+/** `onPage` is set for the page's terminal. */
+type StartRequest = ExecRequest & { readonly onPage?: true };
+
+export interface ExecService {
+  start(request: StartRequest, by: Requester): Promise<Outcome<ExecSession>>;
+  /** Ends and records the commands that an earlier daemon left. Call it before the first `start`. */
+  recover(): Promise<void>;
+}
+
+export interface ExecDeps {
+  readonly registry: ExecRegistry;
+  readonly ids: Ids;
+  readonly hosts: {
+    on(machine: string): Pick<Host, 'exec'> & { readonly upkeep: Pick<Host['upkeep'], 'redact'> };
+    readonly local: Pick<LocalHost, 'clearExec'>;
+  };
+  readonly engine: Pick<EngineApi, 'target'>;
+  readonly admitted: (target: string) => Promise<Dossier | null>;
+  readonly keepAwake?: (target: string) => Promise<Outcome<Disposable>>;
+  readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
+  /** Whether a service that is in no container runs as root. If omitted, it may. */
+  readonly runsAsRoot?: (plan: Dossier['plan'], activation: string) => Promise<boolean>;
+  /** If omitted, no build is revoked. */
+  readonly permit?: EngineApi['releases']['permit'];
+  readonly onFault: (fault: unknown) => void;
+}
+
+/** `idunn exec`: runs commands beside the admitted process, and records each. */
+export function createExecService(deps: ExecDeps): ExecService {
+  const { registry, ids, hosts, engine, admitted, permit, onFault } = deps;
+  let running = 0;
+
+  async function begin(request: StartRequest, by: Requester): Promise<Outcome<ExecSession>> {
+    const { target, command, psql, mysql, withLease, terminal, onPage } = request;
+    if (target === OBSERVER_TARGET) {
+      const remedy = 'Run idunn status observer, or idunn logs observer.';
+      return refused(refusal('exec-not-serving', 'The observer is a part of Idunn and takes no command.', { remedy }));
+    }
+    const dossier = await admitted(target);
+    if (dossier === null || dossier.body === null) {
+      return refused(refusal('exec-not-serving', `${target} has no live release.`));
+    }
+    const barred = (await deps.whyNot?.(dossier.plan)) ?? null;
+    if (barred !== null) return refused(barred);
+    const away = withLease && dossier.plan.region !== undefined ? (await engine.target(target))?.away : undefined;
+    if (away !== undefined) return refused(away);
+    const { document, release } = dossier.body;
+    const { activation } = document;
+    const runsAsRoot = async (): Promise<boolean> => (await deps.runsAsRoot?.(dossier.plan, activation)) ?? true;
+    const tooPowerful = onPage ? await whyNoTerminal(dossier.plan, request.container, runsAsRoot) : null;
+    if (tooPowerful !== null) return refused(tooPowerful);
+    const { launch, state, machine } = dossier.plan;
+    const project = projectOf(launch);
+    if (request.container !== undefined && project === null) {
+      const remedy = 'Run the command again without a container’s name.';
+      return refused(refusal('container-unknown', `${target} is no Compose project.`, { remedy }));
+    }
+    const inProject = project !== null && (psql || mysql) ? databaseCommand(project, request) : null;
+    if (inProject?.ok === false) return inProject;
+    if (request.dump && inProject === null) {
+      const remedy = `Run idunn backup ${target}, whose backup holds a dump.`;
+      return refused(refusal('request-invalid', '--dump is for a database in a Compose project.', { remedy }));
+    }
+    const container = inProject?.value.container ?? request.container ?? project?.website?.service;
+    const where = container === undefined ? {} : { container };
+    if (psql && project === null && state?.postgres === undefined) {
+      return refused(refusal('postgres-not-used', `The live release of ${target} has no PostgreSQL store.`));
+    }
+    if (mysql && project === null && state?.mysql === undefined) {
+      return refused(refusal('mysql-not-used', `The live release of ${target} has no MySQL store.`));
+    }
+    const { exec, upkeep } = hosts.on(machine);
+    if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
+    const run = ids.fresh('exec');
+    const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
+    const [client, dumper] = psql ? ['psql', 'pg_dump'] : ['mysql', 'mysqldump'];
+    const line = psql || mysql ? [request.dump ? dumper : client, ...command] : command;
+    // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
+    const words = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
+    const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
+    const permitted = permit?.(dossier.body.build);
+    if (permitted?.ok === false) return permitted;
+    const requires = permitted === undefined ? [] : [permitted.value];
+    const recorded = { command: words, withLease, ...where, ...(onPage && { onPage }) };
+    await registry.begin({ run, subject: target, activation }, who, recorded, requires);
+    const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal, ...where };
+    const ofDatabase = inProject?.value ?? ((psql || mysql) && { psql: true as const });
+    const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {
+      onFault(fault);
+      return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
+    });
+    if (!started.ok) {
+      await registry.end(run, { outcome: 'refused', refusal: started.refusal.code });
+      return started;
+    }
+    // Look up the cause at once, because the transaction that stops the command may finish first.
+    const why = started.value.ending.then((cause) => explain(target, cause));
+    const ended = started.value.ended.then(async ({ exitCode, cause }) => {
+      await registry.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);
+      return { exitCode, refusal: cause === null ? null : await why };
+    });
+    return ok({ ...started.value, run, activation, ended });
+  }
+
+  async function explain(target: string, cause: ExecCause): Promise<Refusal> {
+    const isAsked = cause === 'fenced' || cause === 'service-stopped' || cause === 'service-died';
+    const tx = isAsked ? ((await engine.target(target).catch(() => null))?.transaction ?? null) : null;
+    const by = tx === null || tx.kind === 'continuity' ? '' : ` (${tx.kind} by ${tx.actor}, ${tx.id})`;
+    return refusal('exec-ended', `Idunn ended the command: ${because(target)[cause]}${by}.`, { detail: { cause } });
+  }
+
+  return {
+    async start(request, by) {
+      if (running >= EXEC_LIMIT) return refused(refusal('exec-busy', `${EXEC_LIMIT} commands run already.`));
+      const held = new DisposableStack();
+      held.defer(() => void (running -= 1));
+      const leave = (): void => held.dispose();
+      running += 1;
+      let started: Outcome<ExecSession> | null = null;
+      try {
+        const awake = await deps.keepAwake?.(request.target);
+        if (awake?.ok === false) return awake;
+        held.use(awake?.value);
+        started = await begin(request, by).catch(asRefused);
+        return started;
+      } finally {
+        if (started?.ok === true) void started.value.ended.then(leave, leave);
+        else leave();
+      }
+    },
+    async recover() {
+      for (const { run, activation } of await registry.open()) {
+        const cleared = hosts.local.clearExec(run, activation);
+        await cleared.then(() => registry.end(run, { outcome: 'daemon-died', exitCode: null })).catch(onFault);
+      }
+    },
+  };
+}
+
+const because = (target: string): Readonly<Record<ExecCause, string>> => ({
+  fenced: `the process of ${target} that it had joined was fenced`,
+  'service-stopped': `the process of ${target} that it ran beside was stopped`,
+  'service-died': `the process of ${target} that it ran beside has exited`,
+  'caller-gone': 'its caller is gone',
+  'daemon-stopped': 'the daemon is stopping',
+  'connection-lost': `the connection to the machine of ${target} was lost`,
+});

@@ -1,0 +1,179 @@
+import { execFile } from 'node:child_process';
+import { lstat, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
+import { parseBinding } from '@idunn/config';
+import {
+  dataDirectoryOf,
+  freePort,
+  isFreePort,
+  quoted,
+  readEngine,
+  readMachine,
+  tomlOrEmpty,
+  valueAt,
+} from '@idunn/init';
+import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import type { DraftAnswer } from '@idunn/release';
+import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import type { Examination, Examined, ReadSource } from './examine.ts';
+import { draftImage } from './image.ts';
+import { openRepository, readCommit } from './repository.ts';
+import { isUnused } from './unused.ts';
+import { secretsAmong } from './variables.ts';
+
+const IS_SOURCE = import.meta.url.endsWith('.ts');
+const EXAMINER = new URL(IS_SOURCE ? './examiner.ts' : './examiner.js', import.meta.url);
+const CHECKER = new URL(IS_SOURCE ? '../../check-files.ts' : '../../check-files.js', import.meta.url);
+/** The route's port, also in a variable that holds the service's own address. */
+const CHOSEN_PORT = /(?<=^listen = \{ host = "127\.0\.0\.1", port = |\/\/(?:localhost|127\.0\.0\.1):)\d+/gm;
+const ANSWER_MS = 60_000;
+const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
+
+export interface DraftDeps {
+  readonly context: DaemonContext;
+  readonly drivers: Pick<Drivers, 'source' | 'hosts'>;
+  /** Whether the records or the region know a target of this name. */
+  readonly isKnown: (target: string) => Promise<boolean>;
+  /** The digest of the binding that was added for the target, while nothing has been admitted under it. */
+  readonly unproven: (target: string) => Promise<string | null>;
+  /** An invited person has no account on the machine, and so may name none of its paths. */
+  readonly isInvited?: boolean;
+}
+
+export interface Drafted extends Pick<ReadSource, 'users' | 'directories' | 'secrets'> {
+  readonly draft: DeepReadonly<ServiceDraft>;
+  readonly replaces: boolean;
+}
+
+/** Drafts the files of a new service. It changes nothing but an object cache. */
+export async function draftService(
+  deps: DraftDeps,
+  wishes: ServiceWishes,
+  signal: AbortSignal,
+): Promise<Outcome<Drafted>> {
+  const { context } = deps;
+  await context.fleet.read();
+  const bindings = join(context.fleet.directory, 'bindings');
+  const port = wishes.port ?? (await freePort(bindings));
+  const read = await (wishes.image ? draftImage(deps, wishes, port, signal) : draftCommit(deps, wishes, port, signal));
+  if (!read.ok) return read;
+  const { binding: text, missing: _missing, users, directories, secrets, sourceLine, ...shown } = read.value;
+  const path = join(bindings, `${shown.target}.toml`);
+  const replaced = await failedGuess(deps, shown.target, path, sourceLine);
+  const replaces = replaced !== null;
+  const obstacles = await obstaclesOf(deps, read.value, { file: path, port, replaced });
+  const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
+  // Something may take the first free port before the user agrees. The next one then serves as well.
+  const digest = digestBytes(wishes.port === undefined ? text.replaceAll(CHOSEN_PORT, '') : text);
+  const route = valueAt(tomlOrEmpty(text), ['route']);
+  const isWebsite = route !== undefined && valueAt(route, ['protocol']) !== 'tcp';
+  const about = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest, isWebsite } as const;
+  const draft = { ...about, ...shown, doubts, obstacles };
+  return ok({ draft, users, directories, replaces, secrets: { ...secretsAmong(wishes.variables), ...secrets } });
+}
+
+/** Reads the commit as the fleet's Git user. */
+async function draftCommit(
+  deps: DraftDeps,
+  wishes: ServiceWishes,
+  port: number,
+  signal: AbortSignal,
+): Promise<Outcome<ReadSource>> {
+  const { context, drivers } = deps;
+  const { directory: fleet } = context.fleet;
+  const read = await openRepository(deps, wishes, (view) => readCommit(view, wishes.directory ?? ''), signal);
+  if (!read.ok) return read;
+  const { origin } = read.value;
+  const { lines: access, secrets } = read.value.access;
+  const { committed, ...found } = read.value.found;
+  if (found.tracked.length === 0) {
+    const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
+    return refused(
+      refusal('init-repository-unusable', reason, { remedy: 'Commit the program, or correct “Directory”.' }),
+    );
+  }
+  const machine = await readMachine((name) => context.machine.account.environment[name]);
+  const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
+  const controlGroups = drivers.hosts.local.hasControlGroups;
+  const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
+  const { user } = context.machine;
+  const data = await dataDirectoryOf(fleet, user.uid === 0);
+  const asked: Examination = { wishes, facts, committed, fleet, data, port, access, user };
+  const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
+  if (!examined.ok) return examined;
+  const { checked, ...shown } = examined.value;
+  const drafts = {
+    fleet: { directory: fleet, text: null },
+    recipe: { file: shown.recipe.path, text: checked.recipe },
+    binding: { file: join(fleet, 'bindings', `${shown.target}.toml`), text: checked.binding },
+  };
+  const { faults } = shown.missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
+  return ok({
+    ...shown,
+    ref: found.ref,
+    commit: found.commit,
+    faults,
+    secrets,
+    sourceLine: `\norigin = ${quoted(origin)}\n`,
+  });
+}
+
+/** The text of a binding that was generated from this origin, was never edited, and never served. */
+async function failedGuess({ unproven }: DraftDeps, target: string, file: string, sourceLine: string) {
+  const text = await readFile(file, 'utf8').catch(() => '');
+  const isOurs = text.includes(sourceLine) && digestBytes(text) === (await unproven(target));
+  return isOurs ? text : null;
+}
+
+/** Reads only the binding's own field, because its embedded recipe comes from the untrusted repository. */
+export function stateRootIn(binding: string | null, file: string): string | undefined {
+  const parsed = binding === null ? null : parseBinding(binding, file);
+  return parsed?.ok ? parsed.value.binding.state?.root : undefined;
+}
+
+const replacing = (target: string) => ({
+  what: `${target} was added before, and has never served`,
+  remedy: 'Adding it again replaces its settings with these.',
+});
+
+async function obstaclesOf(
+  { context, isKnown }: DraftDeps,
+  { target, recipe, missing, servers = [], directories: [state] }: ReadSource,
+  { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
+): Promise<Refusal[]> {
+  const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
+  const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
+  const hasFile = (await lstat(file).catch(() => null)) !== null;
+  const isTaken = hasFile || context.fleet.last.targets.includes(target) || (await isKnown(target));
+  if (target === OBSERVER_TARGET || (isTaken && replaced === null)) {
+    const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
+    return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
+  }
+  // The new app would be linked to the server, and so to the data, of a deleted one.
+  const left = servers.map(({ kind }) => `${target}-${kind}`).find((one) => context.fleet.last.targets.includes(one));
+  if (left !== undefined && replaced === null) {
+    const rest = `${remedy} Or run idunn remove ${left} --delete-state, and delete its binding.`;
+    found.push(refusal('target-name-taken', `The database server ${left} exists already.`, { remedy: rest }));
+  }
+  // A service's name must not expose existing data, such as /srv/www. A root granted earlier was empty then.
+  if (state !== undefined && !(await isUnused(state)) && state !== stateRootIn(replaced, file)) {
+    const rest = `${remedy} To run on that data, use idunn init.`;
+    found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
+  }
+  if (!(await isFreePort(port))) {
+    found.push(refusal('request-invalid', `Something listens on port ${port}.`, { remedy: 'Choose another port.' }));
+  }
+  return found;
+}
+
+async function ask<T>(program: URL, request: unknown, signal: AbortSignal): Promise<T> {
+  const file = fileURLToPath(program);
+  const options = { signal, timeout: ANSWER_MS, maxBuffer: ANSWER_LIMIT_BYTES };
+  const running = promisify(execFile)(process.execPath, [...process.execArgv, file], options);
+  running.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
+  return JSON.parse((await running).stdout) as T;
+}

@@ -1,0 +1,134 @@
+// The previews of all services: their records, their requests one at a time, and the timers that follow branches.
+import type { Preview } from '@idunn/client';
+import { fleetOn } from '@idunn/config';
+import { ok, pause, Turns } from '@idunn/kernel';
+import { targetStatusOf } from '../../access/api/views.ts';
+import { addressOf, previewUrl, whyCaughtByOther, whySameSite } from './address.ts';
+import type { Previews } from './api.ts';
+import { nextStep } from './decide.ts';
+import type { PreviewDeps } from './deps.ts';
+import { hasOtherPassword, loginOf, type PreviewedService } from './grant.ts';
+import { branchOf, pullOf, titleOf } from './names.ts';
+import { FOLLOWED_KIND, followedSchema, PREVIEW_KIND, type PreviewRecord, previewSchema } from './record.ts';
+import { RecordCache } from './record-cache.ts';
+import { changePreview, lookAt, type PreviewState, previewsOf } from './requests.ts';
+import { PreviewRunner, productionOf } from './runner.ts';
+
+/** How often to look at the origin of a service that has no `source.poll`. */
+const LOOK_MS = 60_000;
+/** The longest that a list waits for a change. */
+const WAIT_MS = 20_000;
+
+export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
+  const { store, machine, fleet, log } = deps.context;
+  let [version, next] = [machine.ids.fresh('v'), new AbortController()];
+  function changed(): void {
+    next.abort();
+    [version, next] = [machine.ids.fresh('v'), new AbortController()];
+  }
+  const records = await RecordCache.open(store, PREVIEW_KIND, previewSchema);
+  const followed = await RecordCache.open(store, FOLLOWED_KIND, followedSchema);
+  const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, changed) };
+  const [turns, queued] = [new Turns(), new Set<string>()];
+  const [timers, warnings] = [new Map<string, () => void>(), new Map<string, readonly string[]>()];
+  let isStopped = false;
+
+  function look(service: string): void {
+    if (isStopped || queued.has(service)) return;
+    queued.add(service);
+    timers.get(service)?.();
+    const looked = turns.take(service, async () => {
+      // A hint that comes during this look asks for another.
+      queued.delete(service);
+      warnings.set(service, await lookAt(state, service));
+    });
+    void looked
+      .catch((err: unknown) => isStopped || log.error({ part: 'previews', err }, service))
+      .finally(() => {
+        const binding = fleet.last.fleet.bindings.get(service)?.binding;
+        timers.get(service)?.();
+        if (isStopped || (binding && !binding.previews && previewsOf(state, service).length === 0)) return;
+        timers.set(
+          service,
+          machine.timers.after(binding?.source.poll ?? LOOK_MS, () => look(service)),
+        );
+      });
+  }
+
+  for (const { service } of records.all()) look(service);
+  return {
+    look,
+    has: (service) => previewsOf(state, service).length > 0,
+    change: (service, request, by) =>
+      turns.take(service, () => changePreview(state, service, request, by)).finally(changed),
+    async list(service, after, signal) {
+      if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, next.signal]));
+      const [seen, production, own] = [version, await productionOf(deps, service), previewsOf(state, service)];
+      const found = own.length === 0 || !production.ok ? null : await loginOf(deps, service);
+      const login = found?.ok ? found.value : null;
+      const stale = own.filter((record) => login !== null && hasOtherPassword(deps, record, login.password));
+      const why = production.ok ? whyExposed(deps, production.value, own) : production.refusal;
+      return ok({
+        schema: 'idunn.previews/v1',
+        target: service,
+        version: seen,
+        max: production.ok ? production.value.settings.max : null,
+        // A new password, as after the service's removal, may open no preview yet.
+        login: stale.length < own.length ? login : null,
+        previews: await Promise.all(own.map((record) => viewOf(state, record))),
+        warnings: [
+          ...new Set([
+            ...(why ? [`${why.reason} ${why.remedy}`] : []),
+            ...((production.ok && warnings.get(service)) || []),
+            ...stale.map(
+              ({ ref }) => `The preview of ${titleOf(ref)} keeps its earlier password until its next deployment.`,
+            ),
+          ]),
+        ],
+      });
+    },
+    stop() {
+      isStopped = true;
+      state.runner.stop();
+      changed();
+      for (const withdraw of timers.values()) withdraw();
+    },
+  };
+}
+
+/** Another service can change its domain after the previews were made. */
+function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, own: readonly PreviewRecord[]) {
+  if (own.length === 0) return null;
+  const { fleet } = context.fleet.last;
+  const address = addressOf(app.binding, settings);
+  return whySameSite(fleet, settings) ?? whyCaughtByOther(fleetOn(fleet, context.machine.name), address);
+}
+
+async function viewOf({ context, parts, runner }: PreviewState, record: PreviewRecord): Promise<Preview> {
+  const { name, service, ref, host, wish, progress } = record;
+  const { data, migration, notes, deployment, failure } = progress;
+  const step = runner.stepOf(name);
+  const app = context.fleet.last.fleet.bindings.get(service)?.binding;
+  const view = await parts.engine.target(name);
+  const liveCommit = (view?.admitted ?? view?.static)?.revision ?? null;
+  const isWell = view !== null && targetStatusOf(view).health === 'healthy' && !parts.usage.symptomOf(name);
+  const settled = parts.sleep.isAsleep(name) ? 'asleep' : isWell ? 'live' : liveCommit ? 'unhealthy' : 'down';
+  const isStuck = step === null && failure !== null;
+  const isBusy = step !== null || nextStep(record) !== null;
+  return {
+    target: name,
+    branch: branchOf(ref),
+    pull: pullOf(ref),
+    url: app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : `https://${host}`,
+    state: isStuck ? 'failed' : wish.isRemoved ? 'removing' : isBusy ? 'deploying' : settled,
+    commit: wish.commit,
+    liveCommit,
+    expiresAt: new Date(wish.atMs + (app?.previews?.max_age ?? wish.maxAgeMs)).toISOString(),
+    data,
+    migration,
+    notes,
+    step,
+    deployment,
+    failure: isStuck ? failure : null,
+  };
+}

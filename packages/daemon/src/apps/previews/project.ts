@@ -1,0 +1,115 @@
+// What the preview of a Compose project needs beyond that of any other service.
+import { lastServed } from '@idunn/authority';
+import { type Binding, generatedFormOf, type PreviewSettings, projectOf, sourceOf } from '@idunn/config';
+import { isPlainValue, readEnvFile } from '@idunn/init';
+import { projectOrder } from '@idunn/release';
+import { readRecord, readServicePlan } from '../../core/records.ts';
+import { settingOf } from '../variables/settings.ts';
+import type { PreviewDeps } from './deps.ts';
+import { withStandIns } from './variables.ts';
+
+const SERVER = /^(?:postgres|mysql|mariadb|redis|valkey|mongodb|amqp)[\w+]*:\/\//;
+/** A login, a host without a dot, a port, and the name of a database. */
+const ADDRESS = /^(?:[\w.-]*:[^\s/@{}]+@)?[\w-]+(?::\d+)?(?:\/[\w-]*)?$/;
+const USUAL_OPTION = /^(?:sslmode|schema|charset|authSource|serverVersion|pool|connection_limit)=[\w.-]*$/;
+
+/** Whether a text is the URL of a server in the project, in which nothing but the password can be secret. */
+export function isContainerUrl(text: string): boolean {
+  if (/^https?:\/\/[\w-]+(?::\d+)?\/?$/.test(text)) return true;
+  const [address = '', ...options] = text.replace(SERVER, '').split(/[?&]/);
+  return SERVER.test(text) && ADDRESS.test(address) && options.every((option) => USUAL_OPTION.test(option));
+}
+
+/** `null` if the secret has no value here. A stand-in is not worth a call of the operator's password manager. */
+export async function storedText({ drivers }: PreviewDeps, binding: Binding, name: string): Promise<string | null> {
+  const secret = sourceOf(binding, name);
+  const read = 'command' in secret ? null : await drivers.readSecret(secret);
+  return read?.ok ? read.value.toString() : null;
+}
+
+/** The values of those variables whose names ask for a generated form. A secret without a value counts as its name. */
+export async function templateValues(
+  deps: PreviewDeps,
+  binding: Binding,
+  variables: Binding['environment'],
+): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  for (const [name, bound] of Object.entries(variables)) {
+    if (binding.compose === undefined || generatedFormOf(name) === null) continue;
+    const { kind, value = '' } = settingOf(bound) ?? {};
+    found.set(name, kind === 'secret' ? ((await storedText(deps, binding, value)) ?? value) : value);
+  }
+  return found;
+}
+
+/** The secrets that are such a URL, as texts. So the preview gets each with its own password, and not no value. */
+export async function containerUrls(deps: PreviewDeps, binding: Binding): Promise<Binding['environment']> {
+  const found: Binding['environment'] = {};
+  for (const [name, bound] of Object.entries(binding.compose ? binding.environment : {})) {
+    const setting = settingOf(bound);
+    const text = setting?.kind === 'secret' ? await storedText(deps, binding, setting.value) : null;
+    if (text !== null && isContainerUrl(text)) found[name] = { text, always: true };
+  }
+  return found;
+}
+
+/** An env file that is stored whole keeps its names and its plain settings. `null` for any other secret. */
+export function envFileStandIn(
+  binding: Binding,
+  secret: string,
+  text: string,
+  standIn: (value: string) => string,
+): string | null {
+  const [path = ''] =
+    Object.entries(binding.compose?.untracked ?? {}).find(([, file]) => 'secret' in file && file.secret === secret) ??
+    [];
+  if (!/(?:^|[./_-])env(?:$|[._-][^/]*$)/.test(path)) return null;
+  const valueOf = (name: string, value: string): string =>
+    isPlainValue(name, value) ? value : isContainerUrl(value) ? withStandIns(value, standIn, true) : standIn(value);
+  try {
+    return [...readEnvFile(path, text)].map(([name, value]) => `${name}=${valueOf(name, value)}\n`).join('') || null;
+  } catch {
+    // Its name only looks like that of an env file.
+    return null;
+  }
+}
+
+/** The part of a scrub's request with which the copy's databases get the preview's passwords. */
+export function projectScrub(
+  { context }: PreviewDeps,
+  preview: string,
+  { container }: Pick<PreviewSettings, 'container'>,
+) {
+  const binding = context.fleet.last.fleet.bindings.get(preview)?.binding;
+  if (binding?.compose === undefined) return {};
+  const { environment, secrets } = projectOrder(binding, binding.compose);
+  return { project: { container, environment, secrets } };
+}
+
+/** Says what a preview that serves lacks of its compose file and of production's data. */
+export async function projectNotes(
+  { context: { store } }: PreviewDeps,
+  preview: string,
+  { data, uploads, scrub, neutralise }: PreviewSettings,
+): Promise<readonly string[]> {
+  const record = await readRecord(store, 'target', preview);
+  const served = record && lastServed(record);
+  const plan = served && (await readServicePlan(store, served.plan));
+  const contract = plan ? projectOf(plan.launch) : null;
+  const [withheld, unlimited] = [contract?.withheld, contract?.unenforcedLimits?.join(' or ')];
+  if (withheld === undefined) return [];
+  const isScrubbed = scrub !== false || neutralise.length > 0;
+  const which = `PostgreSQL, MySQL or SQLite database${isScrubbed ? ' that the scrub changes' : ''}`;
+  const others = uploads
+    ? 'Redis and other databases start empty. Other files are copied as they are, and may still hold deleted data.'
+    : 'All other data starts empty.';
+  return [
+    ...(unlimited
+      ? [`Docker on this server cannot limit ${unlimited}, so this preview can slow or stop your other apps.`]
+      : []),
+    ...(withheld.length > 0
+      ? [`A preview gets nothing of the server, so it runs without ${withheld.join(', ')}.`]
+      : []),
+    ...(data === 'copy' ? [`A copy has the rows of each ${which}. ${others}`] : []),
+  ];
+}

@@ -1,0 +1,79 @@
+import type { Requester } from '@idunn/authority';
+import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
+import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
+import type { Drivers } from '../../core/drivers.ts';
+import { parseEdited } from '../domains/apply.ts';
+import { withHostVariables } from '../domains/host-variables.ts';
+import { recordGrant } from '../new-service/add.ts';
+import type { DraftDeps } from '../new-service/draft.ts';
+import { type ProjectMachine, projectMachine } from './machine.ts';
+import { projectStage } from './stage.ts';
+import { changedText } from './text.ts';
+
+export type ProjectDeps = Pick<DraftDeps, 'context' | 'drivers'> & {
+  readonly drivers: Partial<Pick<Drivers, 'subjects'>>;
+};
+
+export const settingsOf = ({ binding, document }: BindingDocument): ProjectSettings => ({
+  schema: 'idunn.project-settings/v1',
+  target: binding.target,
+  file: document.file,
+  machine: binding.node,
+  ...(binding.source.origin !== PUSHED_ORIGIN && { origin: binding.source.origin }),
+  website: binding.compose?.website ?? null,
+  listen: binding.route?.listen ?? null,
+  domains: [...(binding.route?.names ?? [])],
+});
+
+/** Edits the binding of a project, and deploys nothing. Each new grant enters the history first (I6). */
+export async function changeProject(
+  { context, drivers }: ProjectDeps,
+  target: string,
+  request: ChangeProjectRequest,
+  by: Requester,
+): Promise<Outcome<ProjectSettings>> {
+  const reading = await context.fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const bound = reading.value.fleet.bindings.get(target);
+  if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+  const { binding, document } = bound;
+  if (binding.compose === undefined) {
+    const remedy = `Leave out the options that are for a project, and run idunn edit ${target} instead.`;
+    return refused(refusal('request-invalid', `${target} is not a Compose project.`, { remedy }));
+  }
+  const machine = projectMachine({ context, drivers }, target, binding.node);
+  const text = changedText(bound, request, request.route && (await addressFor(machine, bound, request.route)));
+  const edited = parseEdited({ context }, bound, text);
+  if (!edited.ok) return edited;
+  const record = (kind: string, body = {}) => recordGrant(context, by, { kind, subject: target, body });
+  if (request.completes === true && projectStage(bound) === 'draft') {
+    await record('project.added');
+    const created = binding.state && (await machine.createRoot(binding.state.root));
+    if (created?.ok === false) return created;
+  }
+  for (const grant of new Set(request.grants)) {
+    if (!binding.compose.grants.includes(grant)) await record('project.granted', { grant });
+  }
+  const followed = request.route && binding.route ? withHostVariables(bound, edited.value).text : text;
+  const written = followed === document.text ? null : await rewriteBinding(bound, followed);
+  if (written?.ok === false) return written;
+  await context.fleet.read();
+  return ok(settingsOf(edited.value));
+}
+
+async function addressFor(
+  machine: ProjectMachine,
+  { binding }: BindingDocument,
+  { host, port, mayMove = false, avoid = [] }: NonNullable<ChangeProjectRequest['route']>,
+): Promise<ListenAddress> {
+  const now = binding.route?.listen;
+  const wanted = { host: host ?? now?.host ?? '127.0.0.1', port: port ?? now?.port };
+  if (wanted.port !== undefined && (!mayMove || wanted.port === now?.port)) return { ...wanted, port: wanted.port };
+  if (wanted.port !== undefined && (await machine.freePort(wanted.port)) === wanted.port)
+    return { ...wanted, port: wanted.port };
+  let free = await machine.freePort();
+  while (avoid.includes(free)) free = await machine.freePort(free + 1);
+  return { ...wanted, port: free };
+}

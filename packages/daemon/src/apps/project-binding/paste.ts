@@ -1,0 +1,150 @@
+// A Compose project that is added in the page. It takes the steps of a first `idunn up`, in one request.
+import type { Requester } from '@idunn/authority';
+import { hasOnlyHelpers, isPlainValue, isStorable, portsOf, readEnvFile, websiteChoices } from '@idunn/init';
+import { digestBytes, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { changeVariablesRequest, type PasteProjectRequest, type ProjectSurvey } from '@idunn/schemas';
+import { readBody } from '../../access/api/answer.ts';
+import type { ApiParts } from '../../access/api/deps.ts';
+import type { ApiReply } from '../../access/api/serve.ts';
+import { readRecord } from '../../core/records.ts';
+import { recordGrant } from '../new-service/add.ts';
+import { isUnused } from '../new-service/unused.ts';
+import { changeProject, type ProjectDeps } from './change.ts';
+import { discardProject, draftProject } from './draft.ts';
+import { openPageSource, type PageSource } from './page-source.ts';
+
+const DISCARD_MS = 60_000;
+const ONLY_HELPERS = 'This file has only databases and helpers. To run the app itself, change “Run with”.';
+
+type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'> & { readonly isInvited: boolean };
+type Pasted = Outcome<ApiReply<'pasteProject'>>;
+
+const taken = (reason: string): Outcome<never> =>
+  refused(refusal('target-name-taken', reason, { remedy: 'Choose another name.' }));
+
+export async function pasteProject(
+  deps: PasteDeps,
+  request: PasteProjectRequest,
+  by: Requester,
+  signal: AbortSignal,
+): Promise<Pasted> {
+  const { target } = request;
+  await deps.context.fleet.read();
+  // Even a draft is somebody else's: an `idunn up` may be waiting for an answer.
+  if (deps.context.fleet.last.targets.includes(target)) return taken(`There is a service ${target}.`);
+  const source = await openPageSource(deps, request, by, signal);
+  if (!source.ok) return source;
+  // The page can grant no port, and most files publish their database only for development.
+  const drafted = await draftProject(deps, target, { ...source.value.draft, closesOtherPorts: true }, by, signal);
+  if (!drafted.ok) return drafted;
+  let pasted: Pasted | undefined;
+  try {
+    pasted = (await whyUsedBefore(deps, target)) ?? (await fillDraft(deps, request, source.value, by, signal));
+    return pasted;
+  } finally {
+    // The request's own signal has aborted if the browser is gone.
+    if (pasted?.ok !== true || request.adds !== true)
+      await discardProject(deps, target, by, AbortSignal.timeout(DISCARD_MS));
+  }
+}
+
+/** A name must not give the page the data or the secrets of an earlier service. */
+async function whyUsedBefore({ context }: ProjectDeps, target: string): Promise<Outcome<never> | null> {
+  if ((await readRecord(context.store, 'target', target)) !== null) return taken(`There was a service ${target}.`);
+  const root = context.fleet.last.fleet.bindings.get(target)?.binding.state?.root;
+  return root === undefined || (await isUnused(root)) ? null : taken(`${root} is there already, and not empty.`);
+}
+
+async function fillDraft(
+  deps: PasteDeps,
+  request: PasteProjectRequest,
+  source: PageSource,
+  by: Requester,
+  signal: AbortSignal,
+): Promise<Pasted> {
+  const { target, website: wanted, health, adds = false } = request;
+  const commit = await source.send();
+  if (!commit.ok) return commit;
+  const stored = await storeVariables(deps, request, by);
+  if (!stored.ok) return stored;
+  const survey = async (): Promise<Outcome<ProjectSurvey>> => {
+    await deps.context.fleet.read();
+    return deps.drivers.hosts.local.release.surveyProject({ target, ref: commit.value }, signal);
+  };
+  const first = await survey();
+  if (!first.ok) return first;
+  // The running container of a lone Dockerfile tells its port.
+  const likeliest = source.draft.dockerfile === undefined ? likeliestWebsite(first.value) : 'app';
+  const website = wanted === 'none' ? null : (wanted ?? likeliest);
+  const why = whyIncomplete(first.value, website);
+  if (why !== null) return why;
+  const avoid = portsOf(first.value.services).flatMap(({ published }) => published?.port ?? []);
+  const routed = await changeProject(deps, target, website === null ? {} : { website, health, route: { avoid } }, by);
+  // The route replaces the website's own port, which then needs no grant.
+  const second = routed.ok ? await survey() : routed;
+  if (!second.ok) return second;
+  const added = adds ? await changeProject(deps, target, { grants: ['root'], completes: true }, by) : second;
+  if (!added.ok) return added;
+  if (adds) {
+    const digest = digestBytes(deps.context.fleet.last.fleet.bindings.get(target)?.document.text ?? '');
+    await recordGrant(deps.context, by, {
+      kind: 'binding.granted',
+      subject: target,
+      body: { commit: commit.value, digest },
+    });
+  }
+  const lacksApp = request.repository !== undefined && hasOnlyHelpers(second.value.services);
+  const warnings = [...second.value.warnings, ...(lacksApp ? [ONLY_HELPERS] : [])];
+  const neededGrants = second.value.neededGrants.filter(({ grant }) => grant !== 'root');
+  return ok({
+    schema: 'idunn.pasted-project/v1',
+    target,
+    website,
+    survey: { ...second.value, neededGrants, warnings },
+  });
+}
+
+function likeliestWebsite({ template, services }: ProjectSurvey): string | null {
+  const [choice] = websiteChoices(services, false);
+  return template === undefined ? (choice ? `${choice.service}:${choice.port}` : null) : (template.websites[0] ?? null);
+}
+
+function whyIncomplete(survey: ProjectSurvey, website: string | null): Outcome<never> | null {
+  const invalid = (reason: string, remedy: string) => refused(refusal('compose-invalid', reason, { remedy }));
+  const required = survey.unsetVariables.flatMap((one) => (one.required ? one.name : []));
+  if (required.length > 0) {
+    const more = { remedy: 'Fill in the values.', detail: { asked: required } };
+    return refused(refusal('compose-invalid', `The file needs ${required.join(', ')}.`, more));
+  }
+  const file = survey.missingFiles.find(({ use }) => use !== 'env_file');
+  if (file !== undefined) return invalid(`The file needs ${file.path}.`, 'Run idunn up in a folder that has it.');
+  const names = survey.services.map(({ name }) => name);
+  if (names.length === 0) return invalid('The file has no service to run.', 'Add one without profiles.');
+  if (website === null || names.includes(website.split(':')[0] ?? '')) return null;
+  return invalid(`${website} names no container.`, `In “Website”, name one of ${names.join(', ')}.`);
+}
+
+async function storeVariables(
+  deps: PasteDeps,
+  { target, envText = '', variables = [] }: PasteProjectRequest,
+  by: Requester,
+): Promise<Outcome<unknown>> {
+  let pairs: readonly (readonly [string, string])[];
+  try {
+    pairs = [...readEnvFile('“Variables”', envText)].filter((pair) => isStorable(...pair));
+  } catch (error) {
+    return refused(refusal('secret-input-invalid', messageOf(error), { remedy: 'Correct that line.' }));
+  }
+  const all = [
+    ...pairs.map(([name, value]) => ({ name, value, secret: !isPlainValue(name, value) })),
+    ...variables.filter(({ name, value }) => isStorable(name, value)),
+  ];
+  if (all.length === 0) return ok(null);
+  const latest = [...new Map(all.map((one) => [one.name, one])).values()];
+  const request = readBody(changeVariablesRequest, {
+    variables: latest.map(({ name, value }) => ({ name, value })),
+    secret: true,
+    plain: latest.flatMap(({ name, value, secret }) => (secret && value !== '' ? [] : name)),
+  });
+  return request.ok ? deps.variables.change(target, request.value, by, true) : request;
+}

@@ -1,0 +1,76 @@
+// Gives a template of Coolify's the variables that it asks for, as ordinary lines of its binding.
+
+import {
+  addressValue,
+  type Binding,
+  type BindingDocument,
+  generatedFormOf,
+  parseBinding,
+  passwordVariableOf,
+  type TemplateRequest,
+  templateRequestIn,
+  withSetting,
+  withVariable,
+} from '@idunn/config';
+import type { Outcome } from '@idunn/kernel';
+import { rewriteBinding } from '@idunn/release';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
+import { visitedAddressOf } from '../domains/host-variables.ts';
+
+function withTemplateVariables(
+  bound: BindingDocument,
+  { generated, addresses }: TemplateRequest,
+  server?: string,
+): string {
+  const { environment, secret } = bound.binding;
+  let { text } = bound.document;
+  for (const name of generated.filter((one) => !Object.hasOwn(environment, one))) {
+    if (!Object.hasOwn(secret, name)) text = withSetting(text, 'secret', name, '{ stored = true, generate = true }');
+    text = withVariable(text, name, { secret: name });
+  }
+  for (const [name, path] of Object.entries(addresses).filter(([one]) => !Object.hasOwn(environment, one)))
+    text = withVariable(text, name, { text: addressValue(name, visitedAddressOf(bound, server) + path) });
+  return text;
+}
+
+/** Plans once more if the binding lacked such variables. The second plan then stores the generated values. */
+export async function planWithTemplate<T>(
+  { fleet }: Pick<DaemonContext, 'fleet'>,
+  target: string,
+  plan: () => Promise<Outcome<T>>,
+  serverOf: (binding: Binding) => Promise<{ readonly address: string } | undefined>,
+): Promise<Outcome<T>> {
+  const planned = await plan();
+  const request = planned.ok ? null : templateRequestIn(planned.refusal);
+  if (request === null) return planned;
+  await fleet.read();
+  const bound = fleet.last.fleet.bindings.get(target);
+  if (bound === undefined) return planned;
+  const text = withTemplateVariables(bound, request, (await serverOf(bound.binding))?.address);
+  const parsed = parseBinding(text, bound.document.file);
+  const written = parsed.ok ? await rewriteBinding(bound, text) : parsed;
+  return written.ok ? plan() : written;
+}
+
+/** The generated secrets that a project's data needs. Nobody else knows those of a template or of `idunn add`. */
+export function generatedForData(binding: Binding | undefined): readonly string[] {
+  if (binding?.compose === undefined || binding.preview_of !== undefined) return [];
+  const passwords = (binding.compose.servers ?? []).map(({ kind }) => passwordVariableOf(kind));
+  return Object.keys(binding.secret).filter(
+    (name) => binding.secret[name]?.generate && (generatedFormOf(name) !== null || passwords.includes(name)),
+  );
+}
+
+/** The secrets that the running removal keeps with the data. */
+export async function secretsOfData(
+  { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
+  target: string,
+): Promise<readonly string[]> {
+  const names = generatedForData(fleet.last.fleet.bindings.get(target)?.binding);
+  if (names.length === 0) return [];
+  const [running] = (await readRecord(store, 'target', target))?.queue ?? [];
+  const request = running === undefined ? undefined : (await readRecord(store, 'transaction', running))?.request;
+  if (request?.kind === 'remove' && request.deleteState) return [];
+  return names;
+}

@@ -1,0 +1,43 @@
+// What status, doctor and the sampler learn about the containers of a Compose project.
+import type { TargetView } from '@idunn/authority';
+import type { DeepReadonly, ProjectStatus, TargetStatus } from '@idunn/client';
+import { projectOf } from '@idunn/config';
+import type { LocalHost } from '@idunn/host';
+import type { RecordReader } from '../core/records.ts';
+import { admittedOf, servedLast } from '../deploy/verify/dossier.ts';
+
+type Containers = LocalHost['containers'];
+
+/** `undefined` for a target that is no project. With `isSettled`, all of its containers should run. */
+export type ReadProject = (target: string, isSettled: boolean) => Promise<ProjectStatus | undefined>;
+
+export const projectReader =
+  (store: RecordReader, containers: Containers): ReadProject =>
+  async (target, isSettled) => {
+    if (!containers.has(target)) return undefined;
+    const plan = (await servedLast(store, target))?.plan ?? null;
+    if (plan !== null && projectOf(plan.launch) === null) return undefined;
+    const admittedMs = (await admittedOf(store, target))?.admittedAt.wallMs ?? 0;
+    return containers.status(target, { plan, isSettled, admittedMs });
+  };
+
+export const isSettled = ({ admitted, transaction }: Pick<TargetView, 'admitted' | 'transaction'>): boolean =>
+  admitted !== null && transaction === null;
+
+/** What is wrong with a project's containers, as the detail of an incident. */
+export function troubleOf({ containers, unknownBecause }: DeepReadonly<ProjectStatus>): string | undefined {
+  if (unknownBecause !== undefined) return 'the container engine does not answer';
+  const troubles = containers.flatMap(({ name, trouble }) =>
+    trouble === null ? [] : `its container ${name} ${trouble}`,
+  );
+  return troubles.length === 0 ? undefined : troubles.join('; ');
+}
+
+/** A website that answers does not make a project healthy, and an engine that is silent proves nothing (I10). */
+export function healthWith(
+  health: TargetStatus['health'],
+  project: DeepReadonly<ProjectStatus>,
+): TargetStatus['health'] {
+  if (health !== 'healthy' || troubleOf(project) === undefined) return health;
+  return project.unknownBecause === undefined ? 'degraded' : 'unknown';
+}

@@ -1,0 +1,39 @@
+import { type AccessLine } from '@idunn/client';
+import type { AccessRecord } from '@idunn/drivers';
+import { ok } from '@idunn/kernel';
+import type { FastifyInstance } from 'fastify';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { streamLog } from '../../access/api/logs-route.ts';
+import { whereElse } from '../../access/api/region-routes.ts';
+import { type KnowsTarget, serving } from '../../access/api/serve.ts';
+import { isSearch, searchLog } from '../../monitoring/logs/search.ts';
+
+export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
+  const serve = serving(server, parts);
+  // Any member of a region sets it while the home does not answer.
+  const knowsInRegion: KnowsTarget = async (target) =>
+    whereElse(parts, target) === null ? knows(target) : ok('known');
+  serve('setMaintenance', { knows: knowsInRegion }, async ({ params, body, by }) =>
+    (parts.region?.setMaintenance ?? parts.routes.setMaintenance)(params.target, body.on, await by()),
+  );
+  serve('readAccessLog', { knows }, async (asked) => {
+    const { text: _text, until: _until, status: _status, lines: last, ...range } = asked.query;
+    const choice = last === undefined || isSearch(asked.query) ? range : { ...range, lines: last };
+    const log = await parts.routes.accessLog(asked.params.target, choice, asked.signal);
+    if (!log.ok) return log;
+    const found = searchLog<AccessRecord>(log.value, asked.query, (one) =>
+      'path' in one ? { ...one, text: one.path } : one,
+    );
+    return streamLog(asked, 'application/x-ndjson', found, (read) => {
+      const lines: AccessLine[] = Array.isArray(read) ? read.map(lineOf) : [{ schema: 'idunn.access-end/v1', ...read }];
+      return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
+    });
+  });
+}
+
+function lineOf({ atMs, ...rest }: AccessRecord): AccessLine {
+  const at = new Date(atMs).toISOString();
+  return 'dropped' in rest
+    ? { schema: 'idunn.access-gap/v1', at, ...rest }
+    : { schema: 'idunn.access-line/v1', at, ...rest };
+}

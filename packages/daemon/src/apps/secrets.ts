@@ -1,0 +1,117 @@
+import type { SecretChanges, SecretList } from '@idunn/client';
+import {
+  boundSecrets,
+  pinnedRef,
+  SERVER_NAMES,
+  type SecretGrant,
+  serverStoreOf,
+  withCommandSecrets,
+} from '@idunn/config';
+import { isWildcardName } from '@idunn/drivers';
+import { ok, refusal, refused } from '@idunn/kernel';
+import type { SecretChange } from '@idunn/system';
+import type { SecretParts } from '../access/api/deps.ts';
+import type { DaemonContext } from '../core/context.ts';
+import { WEBHOOK_SECRET } from '../deploy/forge/forge.ts';
+import { credentialUsers } from '../deploy/graph/admitted.ts';
+import { admittedDossier } from '../deploy/verify/dossier.ts';
+import { admittedSecrets } from './replicas.ts';
+
+type Listed = SecretList['secrets'][number];
+
+const NO_VALUE = { version: null, changedAt: null, changedBy: null } as const;
+
+const sourceOf = (secret: SecretGrant): Listed['source'] =>
+  'file' in secret ? 'file' : 'command' in secret ? 'command' : 'stored';
+
+const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
+  secrets.some((secret) => secret.name === name && 'storedFor' in secret && secret.storedAs === undefined);
+
+/** The API handlers for stored secrets. They check against the bindings as last read and the admitted releases. */
+export function secretParts({ secrets, fleet, store }: DaemonContext): SecretParts {
+  const boundFor = (target: string): readonly SecretGrant[] => {
+    const bound = fleet.last.fleet.bindings.get(target);
+    return bound === undefined ? [] : boundSecrets(bound.binding);
+  };
+  const usedBy = async (target: string): Promise<readonly SecretGrant[]> =>
+    withCommandSecrets(await admittedSecrets(store, target));
+
+  async function answerOf(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
+    const [bound, used] = [boundFor(target), await usedBy(target)];
+    const told = changes.map(async (one) => {
+      const dependents = await credentialUsers(store, target, one.name);
+      const uses = { bound: isStored(bound, one.name), inUse: isStored(used, one.name) };
+      return { ...one, ...uses, ...(dependents.length > 0 && { dependents }) };
+    });
+    const isProject = fleet.last.fleet.bindings.get(target)?.binding.compose !== undefined;
+    const live = isProject ? (await admittedDossier(store, target))?.plan : undefined;
+    const ref = live && { ref: pinnedRef(live) };
+    return { schema: 'idunn.secret-changes/v1', target, changes: await Promise.all(told), ...ref };
+  }
+
+  return {
+    dependents: (target) => credentialUsers(store, target),
+    async list(only) {
+      const named = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name));
+      const stored = named.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
+        const bound = isStored(boundFor(target), name);
+        const changedAt = new Date(changedAtMs).toISOString();
+        return { target, name, source: 'stored', bound, version, changedAt, changedBy };
+      });
+      const others = (only === undefined ? fleet.last.targets : [only]).flatMap((target) =>
+        boundFor(target)
+          .filter(({ name }) => !stored.some((one) => one.bound && one.target === target && one.name === name))
+          // A server's login is listed as the password of that server.
+          .filter((secret) => !('storedAs' in secret))
+          .map((secret): Listed => ({ target, name: secret.name, source: sourceOf(secret), bound: true, ...NO_VALUE })),
+      );
+      const all = [...stored, ...others].toSorted(
+        (a, b) => a.target.localeCompare(b.target) || a.name.localeCompare(b.name),
+      );
+      return { schema: 'idunn.secrets/v1', secrets: all };
+    },
+    async set(target, request, by) {
+      const values = request.secrets.map(({ name, value }) => ({ name, bytes: Buffer.from(value, 'base64') }));
+      // Refuse if the binding reads the secret from elsewhere. An operator who rotates a leaked value would wrongly
+      // believe it replaced.
+      const elsewhere = boundFor(target).find(
+        (one) => !isStored([one], one.name) && values.some(({ name }) => name === one.name),
+      );
+      if (elsewhere !== undefined) {
+        const source = 'storedFor' in elsewhere ? 'server' : sourceOf(elsewhere);
+        const reason = `The binding of ${target} takes ${elsewhere.name} from a ${source}.`;
+        return refused(refusal('secret-not-stored', reason));
+      }
+      // The daemon connects to this URL as its own user, and reads the files that it names.
+      const server = serverStoreOf(fleet.last.fleet.bindings.get(target)?.binding.state);
+      if (by.tenant !== 'local' && server && values.some(({ name }) => name === server.secret)) {
+        return refused(
+          refusal('operator-only', `The secret ${server.secret} is Idunn's own login to ${SERVER_NAMES[server.kind]}.`),
+        );
+      }
+      const stored = request.existing === true ? await secrets.list(target) : values;
+      const unset = values.find(({ name }) => !stored.some((one) => one.name === name));
+      if (unset !== undefined) {
+        const remedy = `Run idunn secret list ${target}, or idunn secret set ${target} ${unset.name}.`;
+        return refused(refusal('secret-not-set', `${target} has no stored secret ${unset.name}.`, { remedy }));
+      }
+      const changes = await secrets.set(target, values, by);
+      return changes.ok ? ok(await answerOf(target, changes.value)) : changes;
+    },
+    async remove(target, name, by) {
+      if (isStored(await usedBy(target), name)) {
+        return refused(refusal('secret-in-use', `${target} could not be restarted without ${name}.`));
+      }
+      const [dependent] = await credentialUsers(store, target, name);
+      if (dependent !== undefined) {
+        return refused(refusal('secret-in-use', `${dependent} could not be restarted without ${name} of ${target}.`));
+      }
+      const removed = await secrets.remove(target, name, by);
+      return removed.ok ? ok(await answerOf(target, [removed.value])) : removed;
+    },
+    async rotateKey(by) {
+      const rotated = await secrets.rotateKey(by);
+      return rotated.ok ? ok({ schema: 'idunn.secret-key/v1', reencrypted: rotated.value }) : rotated;
+    },
+  };
+}

@@ -1,0 +1,84 @@
+// Says what a change of settings will do, before it is saved. Pure.
+import type { ChangeSettingsRequest } from '@idunn/client';
+import { bytes, dateTimeOf, plural } from '@idunn/client/words';
+import { type Binding, type Fleet, nextTime } from '@idunn/config';
+import { machineReach } from '../../access/page/machine-reach.ts';
+import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';
+
+export const branchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');
+
+export function pushNotes(binding: Binding): string[] {
+  const { target, source } = binding;
+  const grants = machineReach({ binding }).join(', ');
+  if (source.poll === undefined) return [`A push no longer deploys ${target}.`];
+  return [
+    `Each new commit on ${branchName(source.ref)} deploys ${target}. Anyone who can push there can then deploy.`,
+    ...(grants === '' ? [] : [`Their code then has this access to the server: ${grants}.`]),
+    'If the app runs and Idunn has never tried the branch’s newest commit, it deploys that one now.',
+  ];
+}
+
+function previewNotes({ previews }: Binding): string[] {
+  if (previews === undefined) return ['Idunn deletes all previews of this app, with their data.'];
+  const { domain, branches, data, scrub, neutralise } = previews;
+  const copy =
+    scrub === false && neutralise.length === 0
+      ? 'Every branch can read a copy of all the real data.'
+      : 'A new preview starts with a scrubbed copy of the real data.';
+  return [
+    `Each preview gets its own address below ${domain}, with a password.`,
+    branches.length === 0
+      ? 'A branch gets one when you ask for it under Previews.'
+      : `A branch that matches ${branches.join(' or ')} gets one at its next push.`,
+    data === 'copy' ? copy : 'A new preview starts without any of the real data.',
+  ];
+}
+
+function limitNotes({ target, compose }: Binding, limits: NonNullable<ChangeSettingsRequest['limits']>): string[] {
+  const notes = limits.flatMap(({ container, memoryBytes, cpuMillis }) => [
+    ...(memoryBytes ? [`If ${container ?? target} needs over ${bytes(memoryBytes)} of memory, it is killed.`] : []),
+    ...(cpuMillis ? [`${container ?? target} gets at most ${plural(cpuMillis / 1_000, 'CPU core')}.`] : []),
+  ]);
+  if (compose) return [...notes, 'Where you set no limit, that of the compose file applies.'];
+  return notes.length > 0 ? notes : ['Idunn sets no limit on memory or CPU.'];
+}
+
+function healthNotes({ compose, health, continuity }: Binding): string[] {
+  const path = compose?.health ?? health?.path;
+  if (path === undefined)
+    return [compose ? 'The path / must answer without a server error.' : 'The app’s own check applies.'];
+  const hungMs = continuity.failed_after_ms;
+  return [
+    `A version goes live only if ${path} answers with the status ${compose ? '200 to 399' : '200 or 204'}.`,
+    ...(hungMs ? [`If it fails for ${hungMs / 1_000} seconds later on, Idunn restarts the app.`] : []),
+  ];
+}
+
+function backupNotes(binding: Binding, fleet: Fleet, nowMs: number): string[] {
+  const { target } = binding;
+  const { schedule, keep, isImplied } = scheduledSettings(backupSettings(target, binding), fleet, target);
+  const nextMs = schedule && nextTime(schedule, nowMs);
+  const whose = isImplied ? 'The schedule of the off-site backups applies. Its' : 'The schedule’s';
+  return [
+    nextMs === null
+      ? 'Idunn takes no more scheduled backups.'
+      : `${whose} next backup is at ${dateTimeOf(new Date(nextMs).toISOString())}.`,
+    `The server keeps ${plural(keep, 'scheduled backup')}, and as many from deployments. Idunn deletes older ones.`,
+  ];
+}
+
+/** `binding` and `fleet` are those after the change. */
+export function notesFor(request: ChangeSettingsRequest, binding: Binding, fleet: Fleet, nowMs: number): string[] {
+  const { repository, deployOnPush, previews, limits, healthPath, backups, compress } = request;
+  const compression = compress
+    ? 'Browsers get pages, scripts and other text compressed.'
+    : 'Browsers get each response as the app sends it.';
+  return [
+    ...(deployOnPush !== undefined || (repository && binding.source.poll) ? pushNotes(binding) : []),
+    ...(previews === undefined ? [] : previewNotes(binding)),
+    ...(limits === undefined ? [] : limitNotes(binding, limits)),
+    ...(healthPath === undefined ? [] : healthNotes(binding)),
+    ...(backups === undefined ? [] : backupNotes(binding, fleet, nowMs)),
+    ...(compress === undefined ? [] : [compression]),
+  ];
+}

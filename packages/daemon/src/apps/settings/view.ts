@@ -1,0 +1,81 @@
+import type { ServiceSettings } from '@idunn/client';
+import { type AnyPlan, type Binding, isStaticPlan, PUSHED_ORIGIN, projectOf } from '@idunn/config';
+import { digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';
+import { isCovered } from '../../data/offsite/settings.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
+import { readBound, readLive } from '../domains/list.ts';
+import { branchName } from './notes.ts';
+import type { SettingsDeps } from './save.ts';
+import { lockedSections, sectionsOf } from './sections.ts';
+import { plainVariables } from './text.ts';
+
+export async function readSettings(
+  deps: SettingsDeps,
+  target: string,
+  whyNoBucket: string | undefined,
+): Promise<Outcome<ServiceSettings>> {
+  const bound = await readBound(deps, target);
+  if (!bound.ok) return bound;
+  const { binding, document } = bound.value;
+  const { source, compose } = binding;
+  const { fleet } = deps.context.fleet.last;
+  const { plan } = await readLive(deps, target);
+  const known = plan ?? (await builtLast(deps.context.store, target))?.plan;
+  const limits = limitsOf(binding, projectOf(known?.launch)?.services.map(({ name }) => name) ?? []);
+  const own = backupSettings(target, binding);
+  const { schedule, keep, isImplied } = scheduledSettings(own, fleet, target);
+  const { offsite } = fleet;
+  return ok({
+    schema: 'idunn.settings/v1',
+    target,
+    digest: digestBytes(document.text),
+    sections: sectionsOf(binding),
+    locked: {
+      ...lockedSections(binding, deps.context.machine.account.root),
+      ...(whyNoBucket !== undefined && { offsite: whyNoBucket }),
+    },
+    repository: source.origin === PUSHED_ORIGIN ? null : { origin: source.origin, branch: branchName(source.ref) },
+    deployOnPush: source.poll !== undefined,
+    previews: previewFormOf(binding),
+    hasAuthority: fleet.acme !== undefined,
+    limits,
+    healthPath: compose?.health ?? binding.health?.path ?? null,
+    live: liveOf(plan, limits),
+    backups: { cron: own.schedule?.cron ?? null, timeZone: own.schedule?.timeZone ?? 'UTC', keep },
+    impliedSchedule: isImplied ? schedule : null,
+    offsite: offsite
+      ? { bucket: offsite.bucket, keepDays: offsite.keepDays, isCovered: isCovered(fleet, target) }
+      : null,
+    compress: binding.route?.compress === true,
+    isAgentTooOld: deps.drivers.routeSettings.onOlderAgent.has(target),
+    grants: compose?.grants ?? null,
+  });
+}
+
+function limitsOf({ compose, limits }: Binding, containers: readonly string[]): ServiceSettings['limits'] {
+  const names = compose ? [...new Set([...containers, ...Object.keys(compose.limits ?? {})])] : [null];
+  return names.map((container) => {
+    const own = container === null ? limits : compose?.limits?.[container];
+    return { container, memoryBytes: own?.memory_bytes ?? null, cpuMillis: own?.cpu_millis ?? null };
+  });
+}
+
+function liveOf(plan: AnyPlan | undefined, saved: ServiceSettings['limits']): ServiceSettings['live'] {
+  if (plan === undefined || isStaticPlan(plan)) return null;
+  const { health, launch } = plan;
+  const limits = saved.map(({ container }) => {
+    const own = container === null ? launch.limits : projectOf(launch)?.limits?.[container];
+    return { container, memoryBytes: own?.memoryBytes ?? null, cpuMillis: own?.cpuMillis ?? null };
+  });
+  if (health.kind !== 'attended') return { healthPath: health.path, limits };
+  return { healthPath: health.probe.kind === 'http' ? health.probe.path : null, limits };
+}
+
+export function previewFormOf({ previews }: Binding): ServiceSettings['previews'] {
+  if (previews === undefined) return null;
+  const { domain, same_site: sameSite = false, branches, max, data, seed = [], scrub = [] } = previews;
+  const { neutralise, uploads, environment } = previews;
+  const variables = plainVariables(environment);
+  return { domain, sameSite, branches, max, data, seed, scrub, neutralise, uploads, variables };
+}

@@ -1,0 +1,100 @@
+import { type EngineApi, type FreezePort, type SleepPort } from '@idunn/authority';
+import { ok } from '@idunn/kernel';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { readRecord } from '../../core/records.ts';
+import { admittedNodes } from '../../deploy/graph/admitted.ts';
+import { recordedState } from '../removal/records.ts';
+import type { SleepParts } from './api.ts';
+import { ownLimitMs, relationsIn } from './relations.ts';
+import { Sleeper } from './sleeper.ts';
+
+/** A command goes on after this time, because it may be what mends a service that does not wake. */
+const COMMAND_WAIT_MS = 20_000;
+
+export interface DaemonSleep extends SleepParts, Pick<Sleeper, 'start' | 'stop' | 'look'> {
+  readonly port: SleepPort;
+  /** Runs work that needs the service, also if it did not wake. The work then reports what it lacks. */
+  whileAwake<T>(target: string, work: () => Promise<T>): Promise<T>;
+  /** The engine, with each command preceded by the wake that it needs. */
+  waking(): EngineApi;
+}
+
+/** `engine` is asked at each use, because the engine needs the port. */
+export function composeSleep(
+  { fleet, store, machine, log }: DaemonContext,
+  { hosts, routeSettings }: Drivers,
+  stops: Pick<FreezePort, 'readHold'>,
+  engine: () => EngineApi,
+): DaemonSleep {
+  const { local } = hosts;
+  const { sleeping } = routeSettings;
+  const listeners = new Set<(target: string) => void>();
+  const isUsed = (): boolean =>
+    sleeping.size > 0 || [...fleet.last.fleet.bindings.values()].some(({ binding }) => ownLimitMs(binding));
+  const relations = async () => relationsIn(fleet.last.fleet, await admittedNodes(store), machine.name);
+  const sleeper = new Sleeper({
+    ...machine,
+    isUsed,
+    relations,
+    serving: () => engine().serving(),
+    async isBusy(target) {
+      const [record, hold] = await Promise.all([readRecord(store, 'target', target), stops.readHold(target)]);
+      const isAtWork = record === null || record.queue.length + record.draining.length > 0 || record.restart !== null;
+      return isAtWork || hold.kind !== 'absent' || (await engine().jobs(target)).some((job) => job.current !== null);
+    },
+    traffic: () => local.router.metrics().then((read) => (read.kind === 'seen' ? read.value.routes : null)),
+    memory: async () => (await local.headroomOf([])).memory,
+    stored: () => sleeping,
+    async store(target, sleep) {
+      await routeSettings.setSleep(target, sleep);
+      log.info({ part: 'sleep', target }, sleep?.phase ?? 'not asleep');
+      for (const listener of listeners) listener(target);
+    },
+    async closeState(target) {
+      const kept = await recordedState(store, target);
+      if (kept !== null) await local.upkeep.closeState(target, kept.state);
+    },
+    onFault: (err) => log.warn({ err, part: 'sleep' }, 'a service could not be put to sleep or woken'),
+  });
+  local.route.subscribe?.((event) => {
+    if (event.kind === 'wanted' || event.kind === 'link') sleeper.look();
+  });
+  const phaseOf = (target: string) => sleeping.get(target)?.phase;
+  async function whileAwake<T>(targets: readonly string[], work: () => Promise<T>, withinMs?: number): Promise<T> {
+    const pin = await sleeper.pin(targets, withinMs);
+    return work().finally(() => pin[Symbol.dispose]());
+  }
+  return {
+    start: () => sleeper.start(),
+    stop: () => sleeper.stop(),
+    look: () => sleeper.look(),
+    port: {
+      orderFor(target, activation) {
+        const sleep = sleeping.get(target);
+        if (sleep === undefined || sleep.phase === 'drowsy' || !sleep.activations.includes(activation))
+          return undefined;
+        return sleep.phase === 'asleep' ? 'asleep' : 'waking';
+      },
+      subscribe: (listener) => void listeners.add(listener),
+    },
+    isAsleep: (target) => phaseOf(target) === 'asleep' || phaseOf(target) === 'waking',
+    async keepAwake(target) {
+      const pin = await sleeper.pin([target]);
+      if (!pin.woken.ok) pin[Symbol.dispose]();
+      return pin.woken.ok ? ok(pin) : pin.woken;
+    },
+    whileAwake: (target, work) => whileAwake([target], work),
+    waking: () => ({
+      ...engine(),
+      runJob: (asked) => whileAwake([asked.target], () => engine().runJob(asked), COMMAND_WAIT_MS),
+      async submit(command) {
+        if (!('target' in command) || !isUsed()) return engine().submit(command);
+        // To end a service, Idunn needs only its database server, where it closes the service's login.
+        const isEnding = command.kind === 'down' || command.kind === 'remove';
+        const needed = isEnding ? ((await relations()).get(command.target)?.providers ?? []) : [command.target];
+        return whileAwake(needed, () => engine().submit(command), COMMAND_WAIT_MS);
+      },
+    }),
+  };
+}

@@ -1,0 +1,130 @@
+// Writes the bindings of a new staging, with their users, directories, secrets and first commit.
+import { createHmac, randomBytes } from 'node:crypto';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isClusterBinding, isFromGit, serverStoreOf } from '@idunn/config';
+import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init';
+import { type Outcome, ok } from '@idunn/kernel';
+import { serverOfStore } from '../../core/fleet/apps.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
+import { shownName } from '../../hosts/move/view.ts';
+import { grantBinding } from '../new-service/add.ts';
+import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
+import { serverOf } from '../previews/data.ts';
+import { storeSecrets } from '../previews/grant.ts';
+import { bindingFileOf, servicesOf } from '../previews/members.ts';
+import { partName } from '../previews/names.ts';
+import { containerUrls, templateValues } from '../previews/project.ts';
+import type { PreviewMember } from '../previews/record.ts';
+import { standInsInForm } from '../previews/template.ts';
+import { settingOf } from '../variables/settings.ts';
+import { stagingOrder, withheldGrants } from './bindings.ts';
+import { carryCommit } from './carry.ts';
+import { cannot, machineOf, membersOf, type StagingChange, type StagingWork } from './work.ts';
+
+/** Above the ports of previews, which may be chosen before a binding names them. */
+const FIRST_PART_PORT = 19_000;
+
+/** Safe to repeat: the app's binding is written last, and once it exists nothing is written again. */
+export async function addStaging(work: StagingWork): Promise<Outcome<StagingChange>> {
+  const { context, request, app, target } = work;
+  const [existing] = membersOf(work);
+  const machine = machineOf(work, request.machine ?? (existing ?? app.binding).node);
+  const named = request.machine ?? machine;
+  if (named !== machine && named !== shownName(machine))
+    return cannot(`The fleet has no machine ${named}.`, `To add it, name its ssh address: --on root@${named}`);
+  if (existing !== undefined && machineOf(work, existing.node) !== machine)
+    return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${named}`);
+  const notes = existing === undefined ? await writeBindings(work, machine) : ok([`${target} exists already.`]);
+  if (!notes.ok) return notes;
+  for (const member of membersOf(work)) {
+    const original = await builtLast(context.store, member.staging_of ?? '');
+    if (original === null || member.source.push !== true || (await builtLast(context.store, member.target))) continue;
+    const carried = await carryCommit(work, original.plan, member.target);
+    if (!carried.ok) return carried;
+  }
+  return ok({ commands: [], notes: notes.value });
+}
+
+async function writeBindings(work: StagingWork, machine: string): Promise<Outcome<readonly string[]>> {
+  const { context, app, target, by } = work;
+  if (isClusterBinding(app.binding) || app.binding.source.package !== undefined) {
+    const reason = `${app.binding.target} runs in a cluster or from a package, so Idunn cannot derive its staging.`;
+    return cannot(reason, 'Describe the environments in ladder files: docs/guides/ladder-files.md.');
+  }
+  const members = await chooseMembers(work);
+  if (!members.ok) return members;
+  const salt = randomBytes(32);
+  const standIn = standInsInForm(await templateValues(work, app.binding, app.binding.environment), new Map(), (text) =>
+    createHmac('sha256', salt).update(text).digest('hex'),
+  );
+  const [{ bindings }, isHere] = [context.fleet.last.fleet, machine === context.machine.name];
+  const order = stagingOrder(
+    { app, bindings, members: members.value, standIn, containerUrls: await containerUrls(work, app.binding) },
+    { node: isHere ? undefined : machine, isRoot: context.machine.user.uid === 0 },
+  );
+  const generated = previewBindings(order, (name) => bindingFileOf(work, name));
+  if (!generated.ok) return generated;
+  const isApp = ({ member }: GeneratedBinding): number => Number(member.target === target);
+  for (const one of generated.value.toSorted((left, right) => isApp(left) - isApp(right))) {
+    const stored = await storeSecrets(work, order, one, by);
+    if (!stored.ok) return stored;
+    const { binding, document, digest } = one.bound;
+    // An agent's machine gets its users and directories with its powers.
+    const here = (name: string | undefined): string[] => (isHere && name !== undefined ? [name] : []);
+    const needs = { users: here(binding.workload.user), directories: here(binding.state?.root), replaces: true };
+    const file = { path: document.file, text: document.text };
+    const granted = await grantBinding(context, { ...needs, target: binding.target, binding: file }, { digest }, by);
+    if (!granted.ok) return granted;
+  }
+  return ok(notesOn(work, generated.value));
+}
+
+async function chooseMembers(work: StagingWork): Promise<Outcome<readonly PreviewMember[]>> {
+  const [{ fleet, machine }, app] = [work.context, work.app.binding];
+  const store = serverOfStore(app) === undefined ? serverStoreOf(app.state) : undefined;
+  const hosted = store === undefined ? ok(null) : await serverOf(work, app.target);
+  if (!hosted.ok) return hosted;
+  const data = await dataDirectoryOf(fleet.directory, machine.user.uid === 0);
+  const members: PreviewMember[] = [];
+  for (const from of [...servicesOf(fleet.last.fleet, app, { workers: true }), ...(store ? [null] : [])]) {
+    const isApp = from === app.target;
+    const target = isApp ? work.target : partName(work.target, app.target, from ?? `${app.target}-${store?.kind}`);
+    const root = stateRootOf(data, target);
+    const known = fleet.last.fleet.bindings.get(target)?.binding;
+    const isLeftOver = known?.staging_of !== undefined && known.part_of === work.target;
+    if (!isLeftOver && fleet.last.targets.includes(target))
+      return cannot(`A service ${target} exists already.`, 'Choose another name, such as qa.');
+    if (!isLeftOver && (await readdir(root).catch(() => [])).length > 0)
+      return cannot(
+        `${target} would keep its data in ${root}, which is not empty.`,
+        'Move that away, or choose another name.',
+      );
+    const first = isApp ? undefined : Math.max(FIRST_PART_PORT, ...members.map(({ port }) => port + 1));
+    const port = await freePort(join(fleet.directory, 'bindings'), first);
+    const server = from === null ? (hosted.value ?? store?.kind ?? null) : null;
+    members.push({ target, from, server, user: uniqueUser(fleet.directory, target), root, port });
+  }
+  return ok(members);
+}
+
+function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBinding[]): readonly string[] {
+  const named = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
+  const withheld = withheldGrants(app.binding).join(', ');
+  const domains = app.binding.route?.names ?? [];
+  const withDomain = generated
+    .flatMap(({ bound }) => Object.entries(bound.binding.environment))
+    .flatMap(([name, bound]) => (domains.some((domain) => settingOf(bound)?.value.includes(domain)) ? name : []))
+    .join(', ');
+  return [
+    ...generated.map(({ bound }) => `Wrote ${bound.document.file}.`),
+    named('random') && `These have random values in place of production’s: ${named('random')}.`,
+    named('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${named('missing')}.`,
+    withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
+    withheld && `These stay with production: ${withheld}.`,
+    app.binding.source.poll !== undefined && isFromGit(app.binding.source)
+      ? 'Production still deploys each new commit. To end that, delete poll and deploy_on_push with idunn edit.'
+      : '',
+    app.binding.route?.password ? 'Visitors need the same password as in production.' : '',
+  ].filter(Boolean);
+}

@@ -1,0 +1,77 @@
+// Brings a commit from one service to another, and a build from one machine to another. Both are safe to repeat.
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/config';
+import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { PushParts } from '../../access/api/push-routes.ts';
+import { pushParts } from '../../deploy/pushes.ts';
+import { shownName } from '../../hosts/move/view.ts';
+import type { StagedBuild, StagingCall } from './work.ts';
+
+export const tooOld = (machine: string): Outcome<never> =>
+  refused(refusal('agent-too-old', `The agent of ${machine} is too old for that, or is not connected.`));
+
+/** A commit of an origin needs no copy. A pushed one becomes the newest push, so a plain `up` does not go back. */
+export async function carryCommit(
+  { context, drivers, signal }: StagingCall,
+  { target: from, source: { origin, commit } }: AnyPlan,
+  target: string,
+  pushes: PushParts = pushParts(context, drivers.source),
+): Promise<Outcome<unknown>> {
+  if (origin !== PUSHED_ORIGIN) return ok(null);
+  const known = await pushes.known(target, signal);
+  if (!known.ok) return known;
+  return drivers.source.packPushed(
+    { target: from, commit, known: known.value.commits },
+    (pack, tags) => pushes.take({ target, commit, preview: false, tags }, pack, signal),
+    signal,
+  );
+}
+
+/** Puts a build where the seal of `to` finds it. The daemon uploads it from there if `to` is on an agent. */
+export async function carryBuild(
+  work: StagingCall,
+  { plan, release }: StagedBuild,
+  to: AnyPlan,
+): Promise<Outcome<unknown>> {
+  const { drivers, progress } = work;
+  if (plan.machine === to.machine) return ok(null);
+  progress(`Copying the build of ${plan.target} from ${shownName(plan.machine)} to ${shownName(to.machine)}`);
+  return drivers.hosts.withFiles(plan, release, async (root): Promise<Outcome<unknown>> => {
+    for (const id of projectOf(plan.launch) === null ? [] : await builtImages(root)) {
+      const carried = await carryImage(work, id, plan, to);
+      if (!carried.ok) return carried;
+    }
+    return keepBuild(work, { plan, release }, root);
+  });
+}
+
+/** Keeps the files in `root` as an imported build, until a seal has taken them. */
+export const keepBuild = (
+  { context, drivers }: StagingCall,
+  staged: StagedBuild,
+  root: string,
+): Promise<Outcome<string>> => drivers.builds.export({ ...staged, root }, join(context.directories.cache, 'builds'));
+
+/** The other machine pulls the remaining images by their digests. */
+async function builtImages(root: string): Promise<ReadonlySet<Digest>> {
+  const text = await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8');
+  const images = Object.values<{ id: Digest; pulledAs: string | null }>(JSON.parse(text));
+  return new Set(images.filter(({ pulledAs }) => pulledAs === null).map(({ id }) => id));
+}
+
+async function carryImage(
+  { drivers: { hosts }, signal }: StagingCall,
+  id: Digest,
+  from: AnyPlan,
+  to: AnyPlan,
+): Promise<Outcome<unknown>> {
+  const [sender, receiver] = [hosts.agentOf(from.machine), hosts.agentOf(to.machine)];
+  const { projectImages } = hosts.local;
+  const archive = await (sender === null
+    ? projectImages.archive(from.target, id)
+    : (sender.transfers?.image(from.target, id) ?? tooOld(from.machine)));
+  if (!archive.ok) return archive;
+  if (receiver === null) return projectImages.load(id, archive.value, signal);
+  return receiver.transfers?.upload(to, { kind: 'image', id }, archive.value, signal) ?? tooOld(to.machine);
+}

@@ -1,0 +1,62 @@
+import { existsSync } from 'node:fs';
+import type { StagingEvent, StagingRequest } from '@idunn/client';
+import { isFromGit } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { admitBindings } from '../../core/fleet/admit-bindings.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
+import { asRefused } from '../../hosts/machines/refusals.ts';
+import { bindingFileOf } from '../previews/members.ts';
+import { addStaging } from './add.ts';
+import { copyDown } from './copy.ts';
+import { memberProduction } from './member-production.ts';
+import { ownProduction } from './production.ts';
+import { promote } from './promote.ts';
+import { cannot, machineOf, membersOf, type StagingWork } from './work.ts';
+
+const ACTIONS = { add: addStaging, promote, copy: copyDown } as const;
+
+/** Finds a service and its staging, and carries the request out. */
+export async function changeStaging(
+  parts: ApiParts,
+  service: string,
+  request: StagingRequest,
+  caller: Pick<StagingWork, 'by' | 'signal' | 'progress'>,
+): Promise<Outcome<StagingEvent>> {
+  const { action, name } = request;
+  if (parts.drafting === undefined) return cannot('This daemon writes no bindings.', 'Use ladder files.');
+  const { context, drivers } = parts.drafting;
+  const target = `${service}-${name}`;
+  for (const one of existsSync(bindingFileOf({ context }, target)) ? [service, target] : [service]) {
+    const read = await admitBindings(context, one);
+    if (!read.ok) return read;
+  }
+  const { bindings } = context.fleet.last.fleet;
+  const [app, staging] = [bindings.get(service), bindings.get(target)?.binding];
+  const owner = app?.binding.staging_of ?? app?.binding.preview_of ?? app?.binding.part_of;
+  if (owner !== undefined) return cannot(`${service} belongs to ${owner}.`, `Add: --service ${owner}`);
+  if (app === undefined) return cannot(`${service} has no binding here.`, 'Name its server with --host.');
+  if (name === 'production' || (staging !== undefined && staging.staging_of !== service))
+    return cannot(`The name ${name} is taken, and is no staging of ${service}.`, 'Choose another name, such as qa.');
+  if (staging === undefined && action !== 'add')
+    return cannot(`${service} has no environment ${name}.`, `Run idunn ladder add ${name} first.`);
+
+  const [call, home] = [{ context, drivers, parts, ...caller }, parts.region?.forwarder?.homeOf(service)];
+  if (home && staging === undefined)
+    return cannot(`${service} runs on ${home.member}, which has its settings.`, 'Name that server with --host.');
+  const production = home ? memberProduction(call, home.peers, home.member) : ownProduction(call);
+  const live = await production.read(service);
+  if (!live.ok) return live;
+  const work = { ...call, request, app, production, target };
+  const done = await ACTIONS[action](work).catch(asRefused);
+  if (!done.ok) return done;
+  const { plan } = (await builtLast(context.store, target)) ?? live.value;
+  const members = membersOf(work);
+  return ok({
+    schema: 'idunn.staging/v1',
+    services: members.map((one) => one.target),
+    machine: machineOf(work, members[0]?.node),
+    commit: isFromGit(app.binding.source) ? plan.source.commit : null,
+    ...done.value,
+  });
+}

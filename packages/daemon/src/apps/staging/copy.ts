@@ -1,0 +1,96 @@
+// Copies production's data to staging: a backup, the previews' scrub, and a restore. Staging gets only scrubbed bytes.
+
+import type { Readable } from 'node:stream';
+import { type Binding, isFromGit, isStaticPlan, type StateContract } from '@idunn/config';
+import { type Outcome, ok, refused } from '@idunn/kernel';
+import { partsWithData } from '../../core/fleet/apps.ts';
+import { backupSettings } from '../../data/backups/settings.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
+import { resultOf } from '../new-service/add.ts';
+import { bindingFileOf } from '../previews/members.ts';
+import { projectScrub } from '../previews/project.ts';
+import { tooOld } from './carry.ts';
+import { cannot, membersOf, queue, type StagingCall, type StagingChange, type StagingWork } from './work.ts';
+
+type CopySettings = NonNullable<Binding['copy']>;
+
+const EXAMPLE = `[copy]
+neutralise = [{ what = "addresses", statement = "UPDATE users SET email = concat(id, '@x.test')" }]`;
+
+export const namesScrub = ({ scrub, neutralise }: Pick<CopySettings, 'scrub' | 'neutralise'>): boolean =>
+  scrub !== undefined || neutralise.length > 0;
+
+export const copyDown = (work: StagingWork): Promise<Outcome<StagingChange>> =>
+  replaceData(work, {
+    target: work.target,
+    app: work.app.binding,
+    reason: `a copy of the data of ${work.app.binding.target}`,
+    open: (state) => scrubbedBackup(work, state),
+  });
+
+interface IncomingCopy {
+  readonly target: string;
+  /** Production's binding. If that is in another fleet, the target's own stands in. */
+  readonly app: Binding;
+  readonly reason: string;
+  readonly open: (state: StateContract) => Promise<Outcome<Readable>>;
+}
+
+/** Stores a scrubbed backup on the target's machine, and queues its restore. */
+export async function replaceData(
+  work: StagingCall,
+  { target, app, reason, open }: IncomingCopy,
+): Promise<Outcome<StagingChange>> {
+  const { context, progress } = work;
+  const staged = (await builtLast(context.store, target))?.plan;
+  if (staged === undefined) return cannot(`${target} has never served.`, `Run idunn up ${target} first.`);
+  if (isStaticPlan(staged) || staged.state === null) return cannot(`${target} keeps no data.`, 'Nothing needs a copy.');
+  const { backups } = work.drivers.hosts.on(staged.machine);
+  if (backups?.write === undefined) return tooOld(staged.machine);
+  const scrubbed = await open(staged.state);
+  if (!scrubbed.ok) return scrubbed;
+  progress(`Sending the copy to ${target}`);
+  const { location } = backupSettings(target, context.fleet.last.fleet.bindings.get(target)?.binding);
+  const file = await backups.write(location, scrubbed.value).finally(() => scrubbed.value.destroy());
+  if (!file.ok) return file;
+  // The restore starts nothing while staging is down. The deployment then migrates the data, as production's will.
+  const commands = await queue(
+    work,
+    [
+      { kind: 'down', target },
+      { kind: 'restore', target, file: file.value },
+      { kind: 'up', target, ref: isFromGit(app.source) ? staged.source.commit : null },
+    ],
+    reason,
+  );
+  if (!commands.ok) return commands;
+  // After a crash the file stays, as an ordinary backup of staging.
+  void resultOf(work.parts.engine, commands.value.find(({ kind }) => kind === 'restore')?.transaction ?? '')
+    .then(() => backups.remove(target, file.value))
+    .catch((err: unknown) => context.log.warn({ err, part: 'backups' }, `${file.value} was not deleted`));
+  const leftOut = partsWithData(context.fleet.last.fleet, app.target).map((part) => part.target);
+  const notes = [
+    ...(leftOut.length > 0 ? [`Not copied, because the scrub does not reach it: ${leftOut.join(', ')}.`] : []),
+    ...(staged.route?.names.length && !staged.route.password
+      ? [`Anybody can visit ${target}. To prevent that, run idunn password set ${target}.`]
+      : []),
+    ...(app.compose ? ['Redis, and any database that the scrub did not change, start empty.'] : []),
+  ];
+  return ok({ commands: commands.value, notes });
+}
+
+async function scrubbedBackup(work: StagingWork, state: StateContract): Promise<Outcome<Readable>> {
+  const { app, production, target } = work;
+  const [settings, bindingFile] = [membersOf(work)[0]?.copy, bindingFileOf(work, target)];
+  if (settings === undefined || !namesScrub(settings)) {
+    const others = 'Or name a command there, as scrub = ["bin/scrub"]. scrub = false copies the data as it is.';
+    const reason = `Nothing says how to scrub the data for ${target}, which could then write to real customers.`;
+    return cannot(reason, `Add lines like these to ${bindingFile}:\n${EXAMPLE}\n${others}`);
+  }
+  const { container: _, ...scrub } = settings;
+  const order = { owner: { target, state }, ...scrub, ...projectScrub(work, target, settings) };
+  const scrubbed = await production.scrubbed(app.binding.target, order);
+  if (scrubbed.ok || scrubbed.refusal.code !== 'scrub-failed') return scrubbed;
+  const remedy = `${target} keeps its own data. Correct [copy] in ${bindingFile}, and copy again.`;
+  return refused({ ...scrubbed.refusal, remedy });
+}

@@ -1,0 +1,45 @@
+import { ok, Turns } from '@idunn/kernel';
+import { routeOf } from '@idunn/schemas/calls';
+import type { FastifyInstance } from 'fastify';
+import { send } from '../../access/api/answer.ts';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { whoAsks } from '../../access/api/requester.ts';
+import { type KnowsTarget, serving } from '../../access/api/serve.ts';
+import { uploadRoute } from '../../access/api/upload.ts';
+import { answerWithProgress } from '../../access/api/with-progress.ts';
+
+/** The work ends with the request. Commands that it has queued by then go on. */
+export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
+  const [closing, turns] = [new AbortController(), new Turns()];
+  server.addHook('preClose', async () => closing.abort());
+  serving(server, parts)('changeStaging', { knows }, async ({ params, body, by, signal: gone, reply }) => {
+    const { changeStaging } = await import('./change.ts');
+    const caller = { by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
+    return answerWithProgress(reply, (note) => {
+      const progress = (text: string): void => note({ schema: 'idunn.staging-progress/v1', text });
+      // Each addition must see the ports that the last one took.
+      const queue = body.action === 'add' ? '' : params.target;
+      return turns.take(queue, () => changeStaging(parts, params.target, body, { ...caller, progress }));
+    });
+  });
+
+  serving(server, parts)('scrubCopy', { knows }, async ({ params: { target }, body, by, signal: gone, reply }) => {
+    const { scrubCopy } = await import('./between-fleets.ts');
+    const { reason: _, ...order } = body;
+    const end = { parts, target, by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
+    const scrubbed = await scrubCopy(end, order);
+    if (!scrubbed.ok) return scrubbed;
+    void send(reply.type('application/octet-stream'), scrubbed);
+    return null;
+  });
+
+  uploadRoute(server, { ...routeOf('takeCopy'), limitBytes: Infinity }, async ({ request, bytes, signal }) => {
+    const { takeCopy } = await import('./between-fleets.ts');
+    const { target = '' } = request.params;
+    const known = await knows(target);
+    if (!known.ok) return known;
+    const end = { parts, target, by: await whoAsks(parts, request), signal };
+    const taken = await turns.take(target, () => takeCopy(end, bytes));
+    return taken.ok ? ok({ schema: 'idunn.copy-taken/v1', ...taken.value }) : taken;
+  });
+}

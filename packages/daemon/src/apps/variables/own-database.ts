@@ -1,0 +1,26 @@
+import { type BindingDocument, boundPostgres } from '@idunn/config';
+import type { DaemonContext } from '../../core/context.ts';
+import { recordedState } from '../removal/records.ts';
+
+/** The line as `idunn init` writes it, and its comment. */
+const SERVER = /^(?:# Idunn's own URL.*\n)?postgres = \{ secret = "postgres" \}$/m;
+const OWN =
+  '# You manage the database, so Idunn runs no release command and takes no backup of it.\nown_database = true';
+
+/**
+ * The binding's text for an operator who gives the program a login of their own. `null` once the PostgreSQL store has
+ * a server or was used, since the program would then leave its data behind.
+ */
+export async function withOwnDatabase(
+  { store, secrets }: Pick<DaemonContext, 'store' | 'secrets'>,
+  { binding, document: { text } }: BindingDocument,
+): Promise<string | null> {
+  const secret = boundPostgres(binding)?.postgres.secret;
+  if (secret === undefined) return binding.state?.own_database === true ? text : null;
+  const hasServer =
+    !('storedFor' in secret) ||
+    secret.storedFor !== binding.target ||
+    (await secrets.list(binding.target)).some(({ name }) => name === secret.name);
+  const wasUsed = (await recordedState(store, binding.target))?.state.postgres !== undefined;
+  return hasServer || wasUsed || !SERVER.test(text) ? null : text.replace(SERVER, OWN);
+}

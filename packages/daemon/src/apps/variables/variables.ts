@@ -1,0 +1,212 @@
+import { isDeepStrictEqual } from 'node:util';
+import { askedEntry, keyOf, onDuty, type Requester } from '@idunn/authority';
+import type { VariableChanges } from '@idunn/client';
+import {
+  type BindingDocument,
+  carriesLogin,
+  isAlwaysGiven,
+  isStaticBinding,
+  type Plan,
+  parseBinding,
+  pinnedRef,
+  withVariable,
+  withWorkloadText,
+} from '@idunn/config';
+import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { createLanes, type ReleaseService, rewriteBinding } from '@idunn/release';
+import type { ApiParts, VariableParts } from '../../access/api/deps.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord, readServicePlan } from '../../core/records.ts';
+import { asRefused } from '../../hosts/machines/refusals.ts';
+import { variablesOfRelease } from './from-release.ts';
+import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
+import { withOwnDatabase } from './own-database.ts';
+import { rolledBackVariables } from './rolled-back.ts';
+import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
+
+const SURVEY_MS = 60_000;
+
+/** Reads and edits `[environment]` of a binding, and grants root. Only the file keeps a setting. */
+export function variableParts(
+  context: DaemonContext,
+  { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
+  projects?: Pick<ReleaseService, 'surveyProject'>,
+): VariableParts {
+  const { fleet, store, machine } = context;
+  const inTurn = createLanes();
+
+  async function bindingOf(target: string): Promise<Outcome<BindingDocument>> {
+    const reading = await fleet.readFor(target);
+    if (!reading.ok) return reading;
+    const bound = reading.value.fleet.bindings.get(target);
+    if (bound === undefined) return refused(refusal('target-not-bound', `No binding names ${target}.`));
+    if (!isStaticBinding(bound.binding)) return ok(bound);
+    const remedy = 'Give variables to its build in [runner.NAME.environment] of the binding.';
+    return refused(refusal('not-a-service', `${target} is a static release: it has no process.`, { remedy }));
+  }
+
+  async function standingOf(target: string): Promise<{ served: Plan | null; atWork: string | undefined }> {
+    const record = await readRecord(store, 'target', target);
+    const serving = record === null ? null : onDuty(record);
+    return { served: serving === null ? null : await readServicePlan(store, serving.plan), atWork: record?.queue[0] };
+  }
+
+  async function record(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
+    const atMs = machine.clock.wallMs();
+    const history = changes.flatMap(({ name, change, after }) =>
+      change === 'unchanged'
+        ? []
+        : askedEntry(by, {
+            kind: `variable.${change}`,
+            subject: target,
+            atMs,
+            body: { name, ...(after?.kind === 'secret' && { secret: after.value }) },
+          }),
+    );
+    const result = history.length === 0 ? null : await store.commit({ mutations: [], history });
+    if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
+  }
+
+  /** Compose gives a container only the variables that its file names, which surprises those who set one. */
+  async function unusedNotes(target: string, ref: string, changes: VariableChanges['changes']): Promise<string[]> {
+    const survey = await projects?.surveyProject({ target, ref }, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
+    return changes
+      .filter(({ name }) => survey?.ok === true && survey.value.unusedVariables?.includes(name))
+      .map(({ name }) => `No container uses ${name}. Name it under environment: in the compose file, and commit.`);
+  }
+
+  const change: VariableParts['change'] = async (target, given, by, isSession = false) => {
+    const bound = await bindingOf(target);
+    if (!bound.ok) return bound;
+    const { binding, document } = bound.value;
+    const whyLocked = (one: (typeof given.variables)[number]) =>
+      isSession ? whyVariableLocked(binding, one, given.secret && !given.plain?.includes(one.name)) : undefined;
+    const pasted =
+      given.envText === undefined ? null : (await import('./env-text.ts')).readEnvText(binding, given, whyLocked);
+    if (pasted?.ok === false) return pasted;
+    const earlier = given.from && (await variablesOfRelease(store, target, given.from));
+    if (earlier?.ok === false) return earlier;
+    const taken = earlier && { variables: [...earlier.value.keys()].map((name) => ({ name, value: null })) };
+    const request = { ...given, ...pasted?.value, ...taken };
+    const whyValueLocked = (name: string) =>
+      isSession ? whySettingLocked(binding, name, earlier?.value.get(name) ?? null) : undefined;
+    const locked = lockedRefusal(
+      request.variables.map((one) => [one.name, whyLocked(one) ?? whyValueLocked(one.name)]),
+    );
+    if (locked !== null) return locked;
+    // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
+    const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
+    const { served, atWork } = await standingOf(target);
+    // Redeploying the current commit after a running deployment would undo that deployment.
+    if (request.deploys === true && atWork !== undefined) {
+      return refused(refusal('deployment-under-way', `${atWork} of ${target} is still running; nothing was changed.`));
+    }
+    const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
+    const declined = logins.length === 0 ? null : await withOwnDatabase(context, bound.value);
+    let text = declined ?? document.text;
+    const values: { name: string; value: string }[] = [];
+    for (const variable of request.variables) {
+      const isFree = declined !== null && logins.includes(variable);
+      const written = writtenFor(binding, variable, isFree ? { ...request, force: true } : request);
+      if (!written.ok) return written;
+      const { name, value } = variable;
+      const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;
+      if (secret !== null) values.push({ name: secret, value: Buffer.from(value ?? '').toString('base64') });
+      const setting = earlier?.value.get(name) ?? written.value;
+      const [current] = listVariables(binding, served, new Set()).filter((one) => one.name === name);
+      const before = boundTo(binding, name);
+      // Such a variable reaches the program only because its recipe asks for it.
+      const isRequired = before !== null && !isAlwaysGiven(before) && current?.state === 'deployed';
+      if (setting === null && isRequired && request.force !== true) {
+        return refused(refusal('variable-required', `The recipe of ${target} requires ${name}; nothing was changed.`));
+      }
+      const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(setting));
+      if (!isDeployed) text = withVariable(text, name, setting);
+    }
+    const edited = parseBinding(text, document.file);
+    if (!edited.ok) return edited;
+    // The values come first, so that no binding names a secret that is not there.
+    const stored = values.length === 0 ? null : await secrets.set(target, { secrets: values }, by);
+    if (stored?.ok === false) return stored;
+    const renewed = (stored?.value.changes ?? []).flatMap((one) => (one.change === 'unchanged' ? [] : one.name));
+    const changes = request.variables.map(({ name }): VariableChanges['changes'][number] => {
+      const [before, after] = [settingOf(boundTo(binding, name)), settingOf(boundTo(edited.value.binding, name))];
+      const isSame = isDeepStrictEqual(before, after) && !(after?.kind === 'secret' && renewed.includes(after.value));
+      const how = before === null ? 'created' : after === null ? 'removed' : 'changed';
+      return { name, change: isSame ? 'unchanged' : how, before, after };
+    });
+    if (text !== document.text) {
+      const written = await rewriteBinding(bound.value, text);
+      if (!written.ok) return written;
+    }
+    await record(target, changes, by);
+    const ref = served === null ? null : pinnedRef(served);
+    const conditions = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
+    const { region } = fleet.last.fleet;
+    const editedOn = binding.region === undefined || text === document.text ? undefined : region?.machine;
+    const where = { file: document.file, ...(editedOn !== undefined && { editedOn }) };
+    const unused = binding.compose && ref !== null ? await unusedNotes(target, ref, changes) : [];
+    const notes = (pasted !== null || unused.length > 0) && { notes: [...(pasted?.value.notes ?? []), ...unused] };
+    return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ...notes, ref, ...conditions });
+  };
+
+  const allowRoot: VariableParts['allowRoot'] = async (target, by) => {
+    const bound = await bindingOf(target);
+    if (!bound.ok) return bound;
+    const { binding, document } = bound.value;
+    const isProject = binding.compose !== undefined;
+    if (!isProject && binding.workload.driver !== 'container') {
+      const remedy = 'Leave out --allow-root.';
+      return refused(refusal('driver-cannot-confine', `${target} runs in no container of a machine.`, { remedy }));
+    }
+    const text = isProject
+      ? (await import('../project-binding/text.ts')).changedText(bound.value, { grants: ['root'] }, undefined)
+      : withWorkloadText(withWorkloadText(document.text, 'root_allowed_for', target), 'container_root', 'unmapped');
+    if (text !== document.text) {
+      const written = await rewriteBinding(bound.value, text);
+      if (!written.ok) return written;
+      const entry = askedEntry(by, { kind: 'root.allowed', subject: target, atMs: machine.clock.wallMs(), body: {} });
+      await store.commit({ mutations: [], history: [entry] });
+    }
+    return ok({ schema: 'idunn.root-allowed/v1', target, file: document.file, ...(isProject && { isProject }) });
+  };
+
+  return {
+    allowRoot: (target, by) => inTurn(target, () => allowRoot(target, by)),
+    async list(target, isSession = false) {
+      const bound = await bindingOf(target);
+      if (!bound.ok) return bound;
+      const { served } = await standingOf(target);
+      const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
+      const { binding } = bound.value;
+      const variables = listVariables(binding, served, new Set(renewed));
+      const rolledBack = await rolledBackVariables(context, target);
+      const list = { schema: 'idunn.variables/v1', target, variables, ...(rolledBack && { rolledBack }) } as const;
+      if (!isSession) return ok(list);
+      const stored = (await secrets.list(target)).secrets.filter((one) => one.source === 'stored');
+      const stateOf = ({ name, version, bound: isBound }: (typeof stored)[number]) => {
+        if (version === null) return binding.secret[name]?.generate ? 'pending' : 'missing';
+        return !isBound ? 'unused' : renewed.includes(name) ? 'pending' : 'stored';
+      };
+      return ok({
+        ...list,
+        variables: variables.map((one) => ({
+          ...one,
+          locked: whyVariableLocked(binding, { name: one.name, value: null }),
+        })),
+        secrets: stored.map((one) => ({
+          name: one.name,
+          state: stateOf(one),
+          locked: whySecretLocked(binding, one.name),
+        })),
+      });
+    },
+    async checkSessionSecrets(target, names) {
+      const bound = await bindingOf(target);
+      return (
+        (bound.ok && lockedRefusal(names.map((name) => [name, whySecretLocked(bound.value.binding, name)]))) || bound
+      );
+    },
+    change: (target, ...request) => inTurn(target, () => change(target, ...request)),
+  };
+}

@@ -1,0 +1,427 @@
+import { join } from 'node:path';
+import {
+  createEngine,
+  createStops,
+  type EngineApi,
+  type FleetPorts,
+  type FreezePort,
+  type HomePort,
+  inSlices,
+  type MachinePorts,
+  MachineSilent,
+  makeStopDirectory,
+  type PolicyPort,
+  type RemovalPort,
+  standingStops,
+  targetOf,
+} from '@idunn/authority';
+import { chooseObserver } from '@idunn/drivers';
+import { type Outcome, ok } from '@idunn/kernel';
+import { createTrustJudge, uidOf } from '@idunn/release';
+import type { ApiParts } from '../access/api/deps.ts';
+import { EventLog } from '../access/api/event-log.ts';
+import { maintenanceRoute } from '../access/api/fleet-history-route.ts';
+import { apiServer } from '../access/api/server.ts';
+import { type ReadTarget, readTargets } from '../access/api/status.ts';
+import { apiParts } from '../access/api-calls.ts';
+import { pageRoutes } from '../access/page/routes.ts';
+import { listenForRole } from '../access/sockets.ts';
+import { TenantSockets } from '../access/tenants/sockets.ts';
+import { OpenAdoptions } from '../apps/adopt/open.ts';
+import { Rehearsed } from '../apps/adopt/rehearsed.ts';
+import { composeCertificates } from '../apps/certificates/compose.ts';
+import { previewSlot } from '../apps/previews/slot.ts';
+import { projectReader } from '../apps/project-views.ts';
+import { endingParts } from '../apps/removal/compose.ts';
+import { createRemoval } from '../apps/removal/port.ts';
+import { releaseIfDown } from '../apps/removal/release-state.ts';
+import { composeSleep } from '../apps/sleep/compose.ts';
+import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
+import { composeBackups } from '../data/backups/compose.ts';
+import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
+import { projectWriteNotes, writeChecks, writeNotes } from '../data/writes.ts';
+import { followTags } from '../deploy/followed-tags/wiring.ts';
+import { composeForge } from '../deploy/forge/compose.ts';
+import { probeExternal } from '../deploy/graph/probe.ts';
+import { composePolling } from '../deploy/polling/compose.ts';
+import { revocationFiles } from '../deploy/revocations.ts';
+import { triedCommits } from '../deploy/tried-commits.ts';
+import { composeWatching, type DaemonWatches } from '../deploy/watch/compose.ts';
+import { Agents } from '../hosts/machines/agents.ts';
+import { machineParts } from '../hosts/machines/compose.ts';
+import { fleetContainers } from '../hosts/machines/containers.ts';
+import { machinePorts } from '../hosts/machines/engine-ports.ts';
+import { ServiceMoves } from '../hosts/move/moves.ts';
+import { RegionSlot } from '../hosts/region/slot.ts';
+import { composeNotify, type Notify } from '../monitoring/notify/compose.ts';
+import { checkSecrets } from '../monitoring/notify/notifiers.ts';
+import { observerKeeper } from '../monitoring/observer/deployer.ts';
+import { selfConnection, withConnection } from '../monitoring/observer/self-connection.ts';
+import { productionChecks } from '../monitoring/production-checks.ts';
+import { composeTelemetry } from '../monitoring/telemetry/compose.ts';
+import { composeSampler, withRemediesOf } from '../monitoring/usage/compose.ts';
+import type { Sampler } from '../monitoring/usage/sampler.ts';
+import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts';
+import { createDrivers, type Drivers } from './drivers.ts';
+import { BindingWatch } from './fleet/binding-watch.ts';
+import { Policies } from './fleet/policies.ts';
+import { fullDisk } from './full-disk.ts';
+
+export interface Daemon {
+  readonly parts: ApiParts;
+  /** Resumes unfinished transactions, starts the observer, and listens on the operator's socket. */
+  start(): Promise<Outcome<'serving'>>;
+  /** Stops serving and deciding. The router, the observer and the workloads keep running. */
+  stop(): Promise<void>;
+}
+
+/** Connects the drivers, the engine and the API. Nothing here decides anything. `exit` ends the daemon. */
+export async function compose(context: DaemonContext, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
+  const secrets = await checkSecrets(context.fleet.last.fleet.notify, context.machine.user.uid);
+  if (!secrets.ok) return secrets;
+  // Open before the drivers, so that the agents have reconnected by the time the engine needs them.
+  const agents = await Agents.open(context);
+  if (!agents.ok) return agents;
+  const serving = Promise.withResolvers<void>();
+  const region: RegionSlot = new RegionSlot(() => ({
+    context,
+    drivers,
+    engine,
+    requester: (socket) => served.requester(socket),
+    memberGate: async () =>
+      (await import('../hosts/region/member-gate.ts')).memberGate(
+        { ...context, api: server, parts: served },
+        serving.promise,
+      ),
+    emit(event) {
+      events.append(event);
+      telemetry.hear(event);
+    },
+  }));
+  const made = await createDrivers(context, agents.value, region.home);
+  if (!made.ok) return made;
+  const drivers: Drivers = made.value;
+  const self = selfConnection({
+    ...drivers,
+    ...drivers.hosts.local,
+    target: OBSERVER_TARGET,
+    timers: context.machine.timers,
+  });
+  const rehearsed = new Rehearsed(context.machine.clock);
+  const policies = new Policies(context);
+  const bucket = await openBucketKnowledge(context);
+  const { isRestoredElsewhere } = bucket;
+  const freeze = withBootWait(await stops(context, () => bindings.missing), bucket.watch, context);
+  const sleep = composeSleep(context, drivers, freeze, () => engine);
+  const watching: DaemonWatches = composeWatching(
+    context,
+    drivers,
+    () => served,
+    (id) => tried.of(id),
+  );
+  const engine: EngineApi = await engineOver(
+    context,
+    drivers,
+    rehearsed,
+    (activation) => self.hold(activation),
+    { freeze, sleep: sleep.port, watch: withRemediesOf(() => sampler, watching.port) },
+    withMarkers(region.home, bucket.watch, context),
+    policies,
+    () => notify.hasListeners(),
+    createRemoval(context, { ...drivers, isRestoredElsewhere, people: () => page }),
+  ).then((made) => drivers.moves.guard(made));
+  const moves = new ServiceMoves({ context, drivers, engine });
+  const events = new EventLog(context.machine.ids.fresh('life'));
+  const certificates = composeCertificates(context, drivers, engine);
+  const targets = (): Promise<ReadTarget[]> => readTargets(served);
+  const listMachines = () => served.machines?.list();
+  const sampler: Sampler = composeSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
+  const telemetry = composeTelemetry(context, {
+    ...drivers,
+    sampler,
+    attendant: drivers.hosts.local.attendant,
+    router: drivers.hosts.local.router,
+    engine,
+    certificates,
+    region,
+    targets,
+    listMachines,
+  });
+  const keeper = observerKeeper({
+    target: OBSERVER_TARGET,
+    engine,
+    clock: context.machine.clock,
+    ids: context.machine.ids,
+    timers: context.machine.timers,
+    log: (text, refusal) => context.log.info({ part: 'observer', refusal }, text),
+  });
+  const tried = triedCommits(context.store, engine);
+  const notify: Notify = await composeNotify(context, drivers, engine, tried);
+  const backups = composeBackups(context, drivers, engine, sleep, bucket);
+  const bindings: BindingWatch = new BindingWatch(context, engine);
+  const ending = endingParts({ isRestoredElsewhere, context, drivers, engine, keeper, region, exit });
+  const release = (target: string): Promise<void> =>
+    releaseIfDown(context.store, drivers, target).catch((err: unknown) => {
+      if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');
+    });
+  drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
+  const polling = composePolling(context, drivers, () => served, watching.retryOf);
+  const tags = await followTags(context, drivers, () => served, notify);
+  const forge = composeForge(context, engine, tried);
+  forge.onHint((service) => polling.look(service));
+  const previews = previewSlot({ context, drivers }, () => served);
+  engine.subscribe((event) => {
+    watching.hear(event);
+    tags.hear(event);
+    if (event.event === 'outcome') polling.look(event.target);
+    if (event.event === 'outcome') void release(event.target);
+    if (event.event === 'outcome') backups.discard(event.target, event.transaction);
+    // A preview's route needs its settings before its first answer.
+    const isPreview =
+      event.event === 'queued' && context.fleet.last.fleet.bindings.get(event.target)?.binding.preview_of;
+    if (event.event === 'outcome' || isPreview) void drivers.routeSettings.follow(targetOf(event.target));
+    if (event.event === 'outcome') sleep.look();
+    bindings.hear(event);
+    certificates.hear(event);
+    if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
+    if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
+    tried.hear(event);
+    forge.hear(event);
+    drivers.deploymentLogs.hear(event);
+    notify.hear(event);
+    events.append(event);
+    // A wake is no restart to alert on.
+    if (event.event !== 'outcome' || event.outcome !== 'restored' || !sleep.isAsleep(event.target))
+      telemetry.hear(event);
+    keeper.hear(event);
+    // The observer has just come up. Connect now, because all other targets wait for that link.
+    if (event.event === 'outcome' && event.target === OBSERVER_TARGET) drivers.link.hurry();
+    if (event.event !== 'progress') context.log.info({ event }, event.event);
+  });
+  const parts = {
+    ...apiParts(context, drivers, sleep, certificates, telemetry, () => keeper.isCurrent()),
+    backups: backups.parts,
+    offsite: backups.offsite,
+    usage: sampler,
+    previews: previews.previews,
+    deploymentLogs: drivers.deploymentLogs,
+    projectOf: projectReader(context.store, fleetContainers(context, drivers.hosts, engine)),
+    writes: async (target: string, activation?: string) =>
+      (await projectWriteNotes(context, fleetContainers(context, drivers.hosts, engine), target)) ??
+      writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
+    drafting: { context, drivers },
+    markerOf: (target: string) => bucket.watch.markerOf(target),
+    forge,
+    ending,
+  };
+  const adoptions = new OpenAdoptions(context.directories.state, context.machine.timers, engine);
+  const adopt: ApiParts['adopt'] = async (...asked) => {
+    adoptions.sweep();
+    return (await import('../apps/adopt/actions.ts')).act({ context, drivers, engine, rehearsed }, ...asked);
+  };
+  const tenants = new TenantSockets();
+  const doctor: ApiParts['doctor'] = async () => [
+    ...(await parts.doctor()),
+    ...(await tenants.doctor(context)),
+    ...productionChecks(context.fleet.last.fleet, engine.incidents()),
+    ...(await notify.doctor()),
+    ...(await forge.doctor()),
+    ...(await writeChecks(await targets(), parts.writes)),
+  ];
+  const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);
+  const served: ApiParts = {
+    ...parts,
+    adopt,
+    adoptions,
+    region,
+    doctor,
+    machines,
+    moves,
+    polling,
+    tags,
+    watching: watching.parts,
+  };
+  const server = apiServer(served, events, context.log);
+  notify.routes(server, parts);
+  maintenanceRoute(server, parts, context.store, context.machine.clock);
+  const page: ReturnType<typeof pageRoutes> = pageRoutes(server, parts, {
+    store: context.store,
+    ids: context.machine.ids,
+    fleet: () => context.fleet.last.fleet,
+    domain: { context, host: drivers.hosts.local, certificates },
+    webhook: (request, reply) => forge.receive(request, reply),
+  });
+  forge.routes(server, served, () => page.origin());
+  return ok({
+    parts: served,
+    async start() {
+      const begunMs = context.machine.clock.monotonicMs();
+      // Open the region first. The engine restarts dead services, so it must know which ones belong to this machine.
+      await Promise.all([region.inTurn(() => region.open()), bucket.watch.start()]);
+      await drivers.hosts.local.resumeTraffic();
+      await backups.trials.load();
+      await watching.load();
+      await engine.start();
+      moves.start();
+      sleep.start();
+      sampler.start();
+      const tookMs = context.machine.clock.monotonicMs() - begunMs;
+      context.log.info({ part: 'engine', tookMs }, 'took up what runs');
+      drivers.hosts.local.beginAttending();
+      void inSlices(context.fleet.last.targets, release);
+      void inSlices(context.fleet.last.targets, (target) => drivers.routeSettings.follow(target));
+      await parts.execs.recover();
+      notify.start();
+      await watching.start();
+      bindings.start();
+      policies.start();
+      await certificates.start();
+      backups.scheduler.look();
+      // A backup that is due waits for its machine.
+      drivers.agents.onChange(() => backups.scheduler.look());
+      const listening = await listenForRole(server, context.operatorSocket, context.machine.timers);
+      if (!listening.ok) return listening;
+      serving.resolve();
+      await telemetry.start();
+      const observer = await engine.target(OBSERVER_TARGET);
+      if (observer?.admitted) self.hold(observer.admitted.activation);
+      keeper.ensure();
+      adoptions.sweep();
+      await page.start();
+      await tenants.open({ ...context, api: server, parts: served });
+      for (const target of context.fleet.last.targets) polling.look(target);
+      tags.start();
+      await previews.start();
+      return ok('serving');
+    },
+    async stop() {
+      moves.stop();
+      keeper.stop();
+      forge.stop();
+      bucket.watch.stop();
+      await sleep.stop();
+      await previews.stop();
+      await notify.stop();
+      self.stop();
+      const backupsEnded = Promise.all([
+        backups.scheduler.stop(),
+        backups.trials.stop(),
+        backups.uploader.stop(),
+        drivers.hosts.local.endBackups(),
+      ]);
+      engine.releases.endWaits();
+      await Promise.all([
+        drivers.agents.close(),
+        drivers.hosts.clusters.close(),
+        server.close(),
+        tenants.close(),
+        telemetry.stop(),
+        sampler.stop(),
+      ]);
+      adoptions.stop();
+      await Promise.all([bindings.stop(), policies.stop(), polling.stop(), tags.stop(), watching.stop()]);
+      await certificates.stop();
+      await Promise.all([region.stop(), engine.stop()]);
+      await backupsEnded;
+      drivers.link.close();
+      drivers.bootstrap.close();
+      await drivers.hosts.local.close();
+      await context.store.close();
+    },
+  });
+}
+
+/** Creates the freeze and hold directories. A missing one counts as engaged. */
+async function stops(
+  { machine, fleet, directories, log }: DaemonContext,
+  unbound: () => Iterable<string>,
+): Promise<FreezePort> {
+  const { state } = directories;
+  for (const kind of ['freezes', 'holds']) {
+    const made = await makeStopDirectory(join(state, kind));
+    // The daemon starts anyway. Deployments or restarts then wait with an incident.
+    if (!made.ok) log.warn({ part: 'stops' }, made.refusal.reason);
+  }
+  const { uid, name: owner } = machine.user;
+  const standing = standingStops({
+    state,
+    uid,
+    uidOf,
+    owner,
+    targets: () => [OBSERVER_TARGET, ...fleet.last.targets, ...unbound()],
+    stewards: () =>
+      [...fleet.last.fleet.bindings].flatMap(
+        ([
+          target,
+          {
+            binding: { steward },
+          },
+        ]) => (steward === undefined ? [] : [{ target, steward }]),
+      ),
+  });
+  return { ...createStops({ state, uid, uidOf }), ...standing };
+}
+
+async function engineOver(
+  context: DaemonContext,
+  drivers: Drivers,
+  rehearsed: Rehearsed,
+  holdObserver: (activation: string) => void,
+  ports: Pick<FleetPorts, 'freeze' | 'sleep' | 'watch'>,
+  home: HomePort,
+  policies: PolicyPort,
+  notifies: () => boolean,
+  removal: RemovalPort,
+): Promise<EngineApi> {
+  const { machine, fleet, store } = context;
+  const { clock, timers, ids } = machine;
+  const { link, bootstrap } = drivers;
+  const choose = chooseObserver({ observerTarget: OBSERVER_TARGET, link, bootstrap });
+  const own = withConnection(choose(OBSERVER_TARGET), holdObserver);
+  drivers.hosts.local.channel.subscribe((event) => {
+    if (event.kind === 'presence') bootstrap.hear(event.presence);
+  });
+  const local: MachinePorts = {
+    ...drivers.hosts.local,
+    workload: rehearsed.over(drivers.hosts.local.workload),
+    removal,
+  };
+  return createEngine(
+    {
+      clock,
+      timers,
+      ids,
+      store,
+      ...machinePorts(context, drivers, local),
+      home,
+      policies,
+      trust: createTrustJudge(context.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
+      revocations: revocationFiles(context.directories.releases, (text) => context.log.warn({ part: 'engine' }, text)),
+      probe: probeExternal,
+      async fullDisk() {
+        const full = await fullDisk([...Object.values(context.directories), observerStore(context.directories)]);
+        if (full !== null && (await fullDisk([context.directories.cache])) !== null)
+          void drivers.hosts.local.release.freeCaches();
+        return full;
+      },
+      ...ports,
+      planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
+      observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
+      links: {
+        observer: link,
+        router: drivers.hosts.local.router.link,
+        attendant: drivers.hosts.local.attendant.link,
+        'file-server': drivers.hosts.local.fileServer.link,
+      },
+    },
+    {
+      fleet: fleet.last.fleet.id,
+      machine: machine.name,
+      observerTarget: OBSERVER_TARGET,
+      targets: () => [OBSERVER_TARGET].concat(fleet.last.targets.filter((target) => target !== OBSERVER_TARGET)),
+      notifies,
+      queueDepth: () => fleet.last.fleet.daemon.queueDepth,
+      onFault: (fault, target) => context.log.error({ err: fault, target }, 'the engine hit an internal error'),
+    },
+  );
+}

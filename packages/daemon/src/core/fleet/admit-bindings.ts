@@ -1,0 +1,45 @@
+import { inSlices } from '@idunn/authority';
+import { type Fleet, machineOfFiles } from '@idunn/config';
+import { type Outcome, ok } from '@idunn/kernel';
+import { isRemoved } from '../../apps/removal/records.ts';
+import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
+import type { FleetReading } from './fleet-source.ts';
+
+/** The pass over all bindings, for each reading of the files. One that left a key out is repeated. */
+const passes = new WeakMap<Fleet, Promise<void>>();
+
+/**
+ * Reloads the fleet, and creates a signing key for each new binding's service. Pass `target` before planning a target,
+ * and `about` when only reading it.
+ */
+export async function admitBindings(
+  { fleet, keyring, store, machine }: DaemonContext,
+  target?: string,
+  about?: string,
+): Promise<Outcome<FleetReading>> {
+  const reading =
+    target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read(about)) : await fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const { fleet: now } = reading.value;
+  function lacksKey(bound: string): boolean {
+    const binding = now.bindings.get(bound)?.binding;
+    // On another machine, the agent makes the signer.
+    return binding !== undefined && machineOfFiles(binding) === machine.name && keyring.anchors(bound).length === 0;
+  }
+  /** The binding of a removed target may stay. It gets a new signer only when it is planned again. */
+  const admit = async (bound: string): Promise<boolean> =>
+    (await keyring.signer(bound)).ok || (await isRemoved(store, bound)) || (await keyring.admit(bound)).ok;
+  async function admitAll(): Promise<void> {
+    let isWhole = false;
+    try {
+      isWhole = (await inSlices([...now.bindings.keys()].filter(lacksKey), admit)).every(Boolean);
+    } finally {
+      if (!isWhole) passes.delete(now);
+    }
+  }
+  const pass = passes.get(now) ?? admitAll();
+  passes.set(now, pass);
+  await pass;
+  const key = target !== undefined && lacksKey(target) ? await keyring.admit(target) : null;
+  return key?.ok === false ? key : reading;
+}

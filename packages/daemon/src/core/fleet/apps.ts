@@ -1,0 +1,123 @@
+// What the bindings say about an app and its parts.
+import type { TargetStatus } from '@idunn/client';
+import { type Binding, type Fleet, isFromGit, serverStoreOf } from '@idunn/config';
+import { parseServer, SERVERS } from '@idunn/kernel';
+import { hasNoRepository } from '../../apps/project-binding/stage.ts';
+
+type Bound = Pick<Fleet, 'bindings' | 'parts'>;
+
+function appOf({ bindings, parts }: Bound, target: string): Binding | null {
+  const app = bindings.get(target)?.binding.part_of;
+  return app !== undefined && parts?.has(app) === true ? (bindings.get(app)?.binding ?? null) : null;
+}
+
+/** Each message of the live status asks for this, so it is computed once for each reading of the bindings. */
+const sharedByReading = new WeakMap<Bound, ReadonlySet<string>>();
+
+/** The services that another app links to, uses or logs in to, or that give it a secret. */
+function sharedIn(fleet: Bound): ReadonlySet<string> {
+  const known = sharedByReading.get(fleet);
+  if (known !== undefined) return known;
+  const ownerOf = (target: string): string => appOf(fleet, target)?.target ?? target;
+  const shared = new Set<string>();
+  const parts = [...(fleet.parts?.values() ?? [])].flat();
+  for (const [target, { binding }] of fleet.bindings) {
+    const isOutside = (other: string): boolean => ownerOf(other) !== ownerOf(target);
+    const links = Object.values(binding.link ?? {}).map(({ service }) => service);
+    const logins = Object.values(binding.secret).flatMap(({ server }) => server ?? []);
+    const providers = (binding.uses ?? []).flatMap((capability) =>
+      parts.flatMap((part) => (part.capabilities.includes(capability) ? part.target : [])),
+    );
+    for (const used of [...links, ...logins, ...providers].filter(isOutside)) shared.add(used);
+    if (binding.credential?.some(({ targets }) => targets.some(isOutside))) shared.add(target);
+  }
+  sharedByReading.set(fleet, shared);
+  return shared;
+}
+
+/** The parts that a role for this app covers. Whoever controls a shared part would control another app's data. */
+export const coveredParts = (fleet: Bound, app: string): readonly string[] =>
+  fleet.parts?.get(app)?.flatMap(({ target }) => (sharedIn(fleet).has(target) ? [] : target)) ?? [];
+
+export function serverStatus(fleet: Bound, target: string): Pick<TargetStatus, 'server'> {
+  const binding = fleet.bindings.get(target)?.binding;
+  const kind = parseServer(binding?.source.server)?.kind;
+  if (kind === undefined) return {};
+  const owners = storesIn(fleet, target);
+  const owner = owners.find((one) => one === binding?.part_of) ?? owners[0];
+  return { server: { kind, backedUpWith: snapshotTaker(fleet, target)?.target ?? owner ?? null } };
+}
+
+export function appStatus(fleet: Bound, target: string): Pick<TargetStatus, 'partOf' | 'parts' | 'isShared'> {
+  const app = appOf(fleet, target);
+  if (app !== null) return { partOf: app.target, ...(sharedIn(fleet).has(target) && { isShared: true }) };
+  const own = fleet.bindings.get(target)?.binding.source;
+  const parts = fleet.parts?.get(target)?.map(({ target: part, source }) => {
+    const server = parseServer(source.server)?.kind;
+    const isSame = own && isFromGit(own) && isFromGit(source) && own.origin === source.origin && own.ref === source.ref;
+    return { target: part, ...(server && { server }), ...(isSame && { sharesSource: true as const }) };
+  });
+  return parts === undefined ? {} : { parts };
+}
+
+export function sourceStatus({ bindings }: Bound, target: string): Pick<TargetStatus, 'hasNoRepository'> {
+  const binding = bindings.get(target)?.binding;
+  return binding !== undefined && hasNoRepository(binding) ? { hasNoRepository: true } : {};
+}
+
+export function previewStatus(
+  { bindings }: Bound,
+  target: string,
+): Pick<TargetStatus, 'previewOf' | 'stagingOf' | 'allowsPreviews'> {
+  const { preview_of: previewOf, staging_of: stagingOf, previews } = bindings.get(target)?.binding ?? {};
+  return {
+    ...(previewOf && { previewOf }),
+    ...(stagingOf && { stagingOf }),
+    ...(previews && { allowsPreviews: true }),
+  };
+}
+
+/** How a server's data is backed up: as the `store` of each app that has one in it, or as a `snapshot` of the whole. */
+export function backupOfServer(binding: Binding | undefined): 'store' | 'snapshot' | null {
+  const server = parseServer(binding?.source.server);
+  return server === null ? null : SERVERS[server.kind].store === null ? 'snapshot' : 'store';
+}
+
+/** The server of Idunn's own that holds a service's store. A login alone makes no store, and gets no backup. */
+export const serverOfStore = (binding: Binding | undefined): string | undefined =>
+  binding?.secret[serverStoreOf(binding.state)?.secret ?? '']?.server;
+
+/** The services that have a store in this server. */
+export const storesIn = ({ bindings }: Bound, server: string): string[] =>
+  [...bindings].flatMap(([target, { binding }]) => (serverOfStore(binding) === server ? target : []));
+
+/** The others whose store a service may write to: in its app, or in a server where it has a login and no store. */
+export function storesInReach({ bindings }: Bound, own: Binding): string[] {
+  const app = own.part_of ?? own.target;
+  const logins = Object.values(own.secret).flatMap(({ server }) => (server === serverOfStore(own) ? [] : [server]));
+  const owners = [...bindings].flatMap(([target, { binding }]) => {
+    const server = target === own.target ? undefined : serverOfStore(binding);
+    return server && ((binding.part_of ?? target) === app || logins.includes(server)) ? target : [];
+  });
+  // An app whose binding has a fault may have a store too.
+  return bindings.has(app) ? owners : [app, ...owners];
+}
+
+/** The app whose backups take this server's snapshots. That of an app without data has backups of its own. */
+export function snapshotTaker(fleet: Bound, target: string): Binding | null {
+  const app = backupOfServer(fleet.bindings.get(target)?.binding) === 'snapshot' ? appOf(fleet, target) : null;
+  return app?.state === undefined ? null : app;
+}
+
+/** An app's parts whose data is in none of its stores. */
+export const partsWithData = ({ parts }: Bound, app: string): readonly Binding[] =>
+  parts?.get(app)?.filter((part) => part.state !== undefined && backupOfServer(part) !== 'store') ?? [];
+
+export const snapshotParts = (fleet: Bound, app: string): string[] =>
+  partsWithData(fleet, app).flatMap((part) => (backupOfServer(part) === 'snapshot' ? part.target : []));
+
+/** The server that has all the data of an app without a state. Its backups are the app's. */
+export function onlyDataIn(fleet: Bound, app: string): string | null {
+  const [only = null, ...others] = snapshotParts(fleet, app);
+  return fleet.bindings.get(app)?.binding.state === undefined && others.length === 0 ? only : null;
+}

@@ -1,0 +1,171 @@
+import { basename } from 'node:path';
+import type { EngineApi } from '@idunn/authority';
+import type { BackupAnswer } from '@idunn/client';
+import { nextTime } from '@idunn/config';
+import { type Digest, type Outcome, ok } from '@idunn/kernel';
+import { removeTree } from '@idunn/kernel/ownership';
+import { type BackupFile, isUploadedBackup } from '@idunn/stores';
+import type { BackupParts, OffsiteParts } from '../../access/api/deps.ts';
+import type { DaemonSleep } from '../../apps/sleep/compose.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { serversOn } from '../../hosts/machines/servers.ts';
+import { composeOffsite } from '../offsite/compose.ts';
+import { localBackup } from '../offsite/local.ts';
+import type { BucketKnowledge } from '../offsite/marker-ports.ts';
+import { fileKeyPath, isCovered } from '../offsite/settings.ts';
+import type { OffsiteUploader } from '../offsite/uploader.ts';
+import { awaitRestore } from './await-restore.ts';
+import { fetchFromAgent } from './from-agent.ts';
+import { BackupKeeper } from './manager.ts';
+import { BackupScheduler } from './scheduler.ts';
+import { scheduledSettings } from './settings.ts';
+import { trialsByFile } from './trial-record.ts';
+import { BackupTrials } from './trials.ts';
+import { partsOfBackup, partsOfListing, withPartsBeside } from './with-parts.ts';
+
+/** The backups of a fleet: the API's parts, and the scheduler, which starts at its first `look`. */
+export function composeBackups(
+  context: DaemonContext,
+  drivers: Drivers,
+  engine: EngineApi,
+  { whileAwake }: Pick<DaemonSleep, 'whileAwake'>,
+  bucket: BucketKnowledge,
+): {
+  readonly parts: BackupParts;
+  readonly scheduler: BackupScheduler;
+  readonly trials: BackupTrials;
+  readonly offsite: OffsiteParts;
+  readonly uploader: OffsiteUploader;
+  /** Call it when a transaction has ended. If the machine is silent, its agent cleans up at its next start. */
+  readonly discard: (target: string, transaction: string) => void;
+} {
+  const { fleet, machine } = context;
+  const keeper = new BackupKeeper(context, drivers, engine);
+  const take: BackupKeeper['take'] = async (order, signal, settings) => {
+    await awaitRestore(context, engine, order.target, signal);
+    return whileAwake(order.target, () => keeper.take(order, signal, settings));
+  };
+  const look = (): void => scheduler.look();
+  const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
+  const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
+    uploader.taken();
+    // An invalid binding may belong to a target whose backups go to the bucket.
+    const now = fleet.last.fleet;
+    const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
+    const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
+    const awaited = uploader.awaited(own).map(({ file }) => file);
+    await keeper.prune(target, settings, newest, 'scheduled', awaited);
+    await keeper.pruneSnapshots(target, settings);
+  };
+  const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
+  const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
+  const trialContext = {
+    context,
+    hosts: drivers.hosts,
+    keeper,
+    permit: (build: Digest) => engine.releases.permit(build),
+  };
+  const trials = new BackupTrials({
+    store: context.store,
+    run: async (...asked) => (await import('./trial-runs.ts')).runTrial(trialContext, ...asked),
+    isBusy: () => uploader.isWorking,
+    changed: look,
+    timers: machine.timers,
+    log,
+  });
+  const scheduler: BackupScheduler = new BackupScheduler({
+    trials,
+    keeper: {
+      settingsOf,
+      isSilent: (machine) => keeper.isSilent(machine),
+      // New backups of a service that was restored elsewhere would only displace its last good ones.
+      servedPlan: async (target) => (bucket.watch.markerOf(target) ? null : keeper.servedPlan(target)),
+      scheduled: (target, settings) => keeper.scheduled(target, settings),
+      take,
+      prune: (target, settings, newest) => prune(target, newest, settings),
+    },
+    settled: () => uploader.look(),
+    targets: () => fleet.last.validity,
+    report: (...said) => engine.reportBackups(...said),
+    clock: machine.clock,
+    timers: machine.timers,
+    log,
+  });
+  const answerOf = ({ manifest: whole, file, bytes }: BackupFile, snapshots: readonly BackupFile[]): BackupAnswer => {
+    const { losses: _, rows: __, project, ...manifest } = whole;
+    const parts = partsOfBackup(fleet.last.fleet, whole, snapshots);
+    const ofProject = project && {
+      project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
+    };
+    const uploaded = isUploadedBackup(file) && { isUploaded: true as const };
+    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...ofProject, ...uploaded };
+  };
+  const answered = async (one: Outcome<BackupFile>): Promise<Outcome<BackupAnswer>> =>
+    one.ok ? ok(answerOf(one.value, await keeper.snapshotsOf(one.value.manifest.target))) : one;
+  const parts: BackupParts = {
+    async take({ target, to }, by, signal) {
+      const name = engine.machineOf(target);
+      const ofAgent = context.machines.entry(name) === null ? undefined : drivers.hosts.on(name).backups;
+      if (ofAgent !== undefined && to?.startsWith(`${context.directories.cache}/`)) {
+        const there = await answered(await take({ target, kind: 'manual', by }, signal));
+        return there.ok ? fetchFromAgent(ofAgent, there.value, { machine: name, directory: to }, signal) : there;
+      }
+      // If the binding is invalid, its backup directory is unknown.
+      const bound = to === undefined ? await fleet.readFor(target) : ok(null);
+      if (!bound.ok) return bound;
+      const taken = await take({ target, kind: 'manual', by, to }, signal);
+      uploader.taken();
+      uploader.look();
+      const answer = await answered(taken);
+      if (!answer.ok || to === undefined) return answer;
+      return withPartsBeside(serversOn(drivers.hosts, name), answer.value);
+    },
+    check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
+    try: (...asked) => trials.try(...asked),
+    open: async (...asked) => (await import('./trial-runs.ts')).runOpening(trialContext, ...asked),
+    trialOf: (target) => trials.statusOf(target),
+    async list(target) {
+      const bound = await fleet.readFor(target);
+      if (!bound.ok) return bound;
+      scheduler.look();
+      const settings = settingsOf(target);
+      const listed = await keeper.list(target, settings);
+      if (!listed.ok) return listed;
+      const { schedule, keep } = settings;
+      const snapshots = await keeper.snapshotsOf(target);
+      const tried = await trialsByFile(context.store, target, trials.statusOf(target));
+      const nextMs = schedule === null ? null : nextTime(schedule, machine.clock.wallMs());
+      const nextAt = nextMs === null ? null : new Date(nextMs).toISOString();
+      const unprotected = (await keeper.servedPlan(target))?.state?.project?.unprotected ?? [];
+      return ok({
+        schema: 'idunn.backups/v1',
+        target,
+        directory: listed.value.directory,
+        schedule: schedule === null ? null : { ...schedule, keep, nextAt },
+        ...partsOfListing(fleet.last.fleet, target),
+        hasOffsite: isCovered(fleet.last.fleet, target),
+        ...(unprotected.length > 0 && { unprotected: [...unprotected] }),
+        backups: listed.value.backups.map((one) => {
+          const isThere = uploader.holds(basename(one.file));
+          const trial = tried.get(one.file);
+          return {
+            ...answerOf(one, snapshots),
+            ...(trial && { trial }),
+            ...(isThere === null ? {} : { offsite: isThere }),
+          };
+        }),
+        unreadable: [...listed.value.unreadable],
+      });
+    },
+  };
+  async function forgetIfGone(target: string): Promise<void> {
+    if ((await keeper.servedPlan(target)) !== null) return;
+    await Promise.all([trials.forget(target), removeTree(fileKeyPath(context.directories.state, target))]);
+  }
+  const discard = (target: string, transaction: string): void => {
+    const { backups } = drivers.hosts.on(engine.machineOf(target));
+    void Promise.allSettled([backups?.discard(transaction), forgetIfGone(target)]);
+  };
+  return { parts, scheduler, trials, offsite, uploader, discard };
+}

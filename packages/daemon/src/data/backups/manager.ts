@@ -1,0 +1,375 @@
+import {
+  askedEntry,
+  backupVersionOf,
+  type EngineApi,
+  isBeingRestored,
+  lastServed,
+  type MigrationBackup,
+  type MigrationGrant,
+  onDuty,
+  type Requester,
+} from '@idunn/authority';
+import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
+import type { HostBackups, LocatedBackups } from '@idunn/host';
+import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import {
+  type BackupFile,
+  hasOwnName,
+  hasSoundDatabases,
+  isUploadedBackup,
+  otherDatabases,
+  snapshotNote,
+} from '@idunn/stores';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { backupOfServer, onlyDataIn, snapshotParts } from '../../core/fleet/apps.ts';
+import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
+import { asRefused, notAttached, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
+import { type BackupSettings, backupSettings } from './settings.ts';
+import { whyOnlyWithApp } from './with-parts.ts';
+
+export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
+
+/** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
+const RECENT_ENTRIES = 100;
+
+const FOR_PREVIEWS = 'a copy for previews, which the next such copy replaces';
+
+export interface BackupOrder {
+  readonly target: string;
+  readonly kind: 'manual' | 'scheduled';
+  readonly by: Requester;
+  /** A new file, or a directory for one. */
+  readonly to?: string | undefined;
+}
+
+/** `missed`: why a server that belongs with the backup has no snapshot. */
+export type TakenBackup = BackupFile & { readonly missed?: readonly string[] };
+
+/** What the backups of an app and of its servers share. */
+interface Occasion {
+  readonly takenAt: string;
+  readonly snapshots?: readonly string[];
+  readonly isWithApp?: true;
+}
+
+type ProjectBuild = Pick<Plan, 'launch'> & { readonly release: Digest };
+type StatefulPlan = Plan & { readonly state: StateContract };
+
+/** Decides which backups are taken and deleted, and records that in the history. The target's host does the work. */
+export class BackupKeeper {
+  readonly #context: DaemonContext;
+  readonly #drivers: Pick<Drivers, 'hosts' | 'release'>;
+  readonly #engine: Pick<EngineApi, 'whyStateGone'> | undefined;
+
+  /** `take` needs the engine, to refuse a state that is gone. */
+  constructor(
+    context: DaemonContext,
+    drivers: Pick<Drivers, 'hosts' | 'release'>,
+    engine?: Pick<EngineApi, 'whyStateGone'>,
+  ) {
+    this.#engine = engine;
+    this.#context = context;
+    this.#drivers = drivers;
+  }
+
+  settingsOf(target: string): BackupSettings {
+    return backupSettings(target, this.#context.fleet.last.fleet.bindings.get(target)?.binding);
+  }
+
+  /** The plan of the release that served last; `null` if none did, or the service has left with its data. */
+  async servedPlan(target: string): Promise<Plan | null> {
+    const { store } = this.#context;
+    const record = await readRecord(store, 'target', target);
+    const last = record === null || record.down?.left === true ? null : lastServed(record);
+    return last === null ? null : readServicePlan(store, last.plan);
+  }
+
+  /** The retained release that a Compose project's data belongs to. Its backups name that release's images. */
+  async projectRelease(plan: Plan): Promise<Digest | undefined> {
+    return (await this.#projectBuild(plan))?.release;
+  }
+
+  /** After a restore without code, this is not the build that served last. */
+  async #projectBuild({ target, state }: Plan): Promise<ProjectBuild | undefined> {
+    const records = state?.project && (await readDataRecords(this.#context.store, target));
+    if (!records) return undefined;
+    const { revision } = backupVersionOf(records);
+    const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
+    const build = releases.find((one) => one !== null && codeVersionOf(one) === revision);
+    const plan = build && (await readServicePlan(this.#context.store, build.plan));
+    return build && plan ? { release: build.release, launch: plan.launch } : undefined;
+  }
+
+  /** Whether the machine has an agent that is not connected now. */
+  isSilent(machine: string): boolean {
+    const hasAgent = this.#context.machines.entry(machine) !== null;
+    return hasAgent && this.#drivers.hosts.on(machine).link?.standing().kind === 'silent';
+  }
+
+  /**
+   * The snapshots come first. A job that ends between the two copies then runs again after a restore. In the other
+   * order it would be in neither. A snapshot that fails does not keep the app from being backed up.
+   */
+  async take(
+    order: BackupOrder,
+    signal: AbortSignal,
+    settings = this.settingsOf(order.target),
+  ): Promise<Outcome<TakenBackup>> {
+    const { fleet } = this.#context.fleet.last;
+    const takenAt = new Date(this.#context.machine.clock.wallMs()).toISOString();
+    const only = onlyDataIn(fleet, order.target);
+    if (only !== null) return this.take({ ...order, target: only }, signal);
+    const snapshots = new Map<string, Outcome<BackupFile>>();
+    for (const target of snapshotParts(fleet, order.target)) {
+      const part = { target, kind: order.kind, by: order.by };
+      const taking = this.#take(part, signal, this.settingsOf(target), { takenAt, isWithApp: true });
+      snapshots.set(target, await taking.catch(asRefused));
+    }
+    const notes = [...snapshots].map(([target, one]) => snapshotNote(target, one));
+    const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
+    const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
+    const missed = [...snapshots].flatMap(([target, one]) => (one.ok ? [] : snapshotNote(target, one)));
+    if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
+    // An app that has no data directory yet may still have data in its Redis.
+    const first = [...snapshots.values()].find((one) => one.ok);
+    if (first && taken.refusal.code === 'nothing-to-back-up') {
+      if (order.to === undefined) return ok({ ...first.value, missed });
+      const { target } = first.value.manifest;
+      return this.#take({ ...order, target }, signal, this.settingsOf(target), { takenAt, isWithApp: true });
+    }
+    // Each retry would leave one more.
+    for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
+    return taken;
+  }
+
+  /**
+   * The newest backup if it was taken under `version`, which is a commit with its images, and otherwise a new one.
+   * No schedule prunes that, so it replaces those that earlier copies took. With `null`, it is always a new one.
+   */
+  async forPreview(
+    { target, version, by }: Readonly<{ target: string; version: string | null; by: Requester }>,
+    signal: AbortSignal,
+    onTake: () => void,
+  ): Promise<Outcome<BackupFile>> {
+    const [settings, { fleet }] = [this.settingsOf(target), this.#context];
+    const listed = await this.listTaken(target, settings);
+    if (!listed.ok) return listed;
+    // What a restore replaced may well be broken.
+    const own = listed.value.backups.filter(
+      ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
+    );
+    // A project's snapshot shows the data before its deployment, and that of the first shows none.
+    const isBefore = own[0]?.manifest.project !== undefined && own[0].manifest.kind === 'deployment';
+    if (own[0] && own[0].manifest.revision === version && !isBefore) return ok(own[0]);
+    onTake();
+    const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
+    const earlier = [...own, ...(await this.snapshotsOf(target))];
+    // This becomes the newest backup, so it needs its snapshots too.
+    const taken = await this.take(order, signal, settings);
+    if (taken.ok && taken.value.manifest.target !== target)
+      return refused(refusal('nothing-to-back-up', `${target} has no data yet.`));
+    for (const old of taken.ok ? earlier : [])
+      if (old.manifest.reason === FOR_PREVIEWS && hasOwnName(old)) await this.#delete(old.manifest.target, old.file);
+    return taken;
+  }
+
+  /** Backs up one stopped service, without its parts. A repeat with the same time returns the same file. */
+  async takeOnce(order: BackupOrder, occasion: Occasion, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const settings = this.settingsOf(order.target);
+    const find = async (): Promise<BackupFile | undefined> =>
+      (await this.scheduled(order.target, settings, order.kind)).find(
+        (one) => one.manifest.takenAt === occasion.takenAt,
+      );
+    // The host refuses a file that exists. An agent may also still be writing it for a dead daemon, so look afterwards.
+    const taken = await this.#take(order, signal, settings, occasion);
+    const earlier = taken.ok ? undefined : await find();
+    return earlier === undefined ? taken : ok(earlier);
+  }
+
+  /** The backups of the servers that are taken with those of this app. */
+  async snapshotsOf(app: string): Promise<readonly BackupFile[]> {
+    const parts = snapshotParts(this.#context.fleet.last.fleet, app);
+    const lists = await Promise.all(parts.map((part) => this.list(part, this.settingsOf(part))));
+    return lists.flatMap((listed) => (listed.ok ? listed.value.backups : []));
+  }
+
+  async #take(
+    order: BackupOrder,
+    signal: AbortSignal,
+    { location }: BackupSettings,
+    { takenAt, isWithApp, ...snapshots }: Occasion,
+  ): Promise<Outcome<BackupFile>> {
+    const { target, kind, by, to } = order;
+    const { ids } = this.#context.machine;
+    const plan = await this.planOf(target, signal);
+    if (!plan.ok) return plan;
+    const { fleet, machine, source, state, launch, route } = plan.value;
+    const backups = this.#backupsOn(machine, target);
+    if (!backups.ok) return backups;
+    const gone = await this.#engine?.whyStateGone(target, state);
+    if (gone) return refused(gone);
+    const build = await this.#projectBuild(plan.value);
+    // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
+    // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
+    const records = await readDataRecords(this.#context.store, target);
+    const record = records?.target ?? null;
+    const cut = record?.cut;
+    if (cut?.whole === false) {
+      const reason = `The state of ${target} may be half migrated; ${cut.backup} holds it as it was before.`;
+      return refused(refusal('backup-failed', reason, { remedy: `idunn status ${target} shows the migration.` }));
+    }
+    if (records !== null && isBeingRestored(records)) {
+      const remedy = `Try again when it has ended; idunn status ${target} shows it.`;
+      return refused(refusal('backup-failed', `A restore is replacing the data of ${target}.`, { remedy }));
+    }
+    const version = { revision: source.commit, ...(records && backupVersionOf(records)) };
+    const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, ...version };
+    const isLive = record !== null && onDuty(record) !== null;
+    const now = this.#context.fleet.last.fleet;
+    const whyNot = isLive && !isWithApp ? whyOnlyWithApp(now, target) : null;
+    if (whyNot !== null) return refused(whyNot);
+    const isAsked = isLive && backupOfServer(now.bindings.get(target)?.binding) === 'snapshot';
+    const server = isAsked && route !== null && { snapshotFrom: route.listen };
+    const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive, ...server, ...snapshots };
+    const asked = { ...request, ...(to !== undefined && { to }), ...build };
+    const taken = await backups.value.take(asked, signal);
+    if (!taken.ok) return taken;
+    const { file, bytes, manifest } = taken.value;
+    const went = await this.#engine?.whyStateGone(target, state);
+    if (went) return backups.value.remove(target, file).then(() => refused(went));
+    // A scheduled backup has no caller who would see its warnings.
+    const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
+    if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
+    await this.record(by, 'backup.taken', target, { file, bytes, digest: manifest.digest });
+    return taken;
+  }
+
+  async check(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const plan = await this.planOf(target, signal);
+    if (!plan.ok) return plan;
+    const backups = this.#backupsOn(plan.value.machine, target);
+    const request = { id: this.#context.machine.ids.fresh('check'), file, state: plan.value.state };
+    return backups.ok ? backups.value.check(target, request, signal).catch(asRefused) : backups;
+  }
+
+  /** Reads a backup's manifest from the listing. Only a file that lies elsewhere is unpacked for it. */
+  async find(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
+    const listed = await this.list(target, this.settingsOf(target));
+    const found = listed.ok ? listed.value.backups.find((one) => one.file === file) : undefined;
+    return found === undefined ? this.check(target, file, signal) : ok(found);
+  }
+
+  /** Leaves out the uploads. They may hold another server's data, so Idunn never chooses one by itself. */
+  async listTaken(target: string, settings: BackupSettings): Promise<Outcome<LocatedBackups>> {
+    const listed = await this.list(target, settings);
+    if (!listed.ok) return listed;
+    return ok({ ...listed.value, backups: listed.value.backups.filter(({ file }) => !isUploadedBackup(file)) });
+  }
+
+  async list(target: string, { location }: BackupSettings): Promise<Outcome<LocatedBackups>> {
+    const backups = await this.backupsOf(target);
+    return backups.ok ? backups.value.list(location).catch(asRefused) : backups;
+  }
+
+  /**
+   * This fleet's scheduled backups of a target, newest first. Several fleets may share a directory, and a file that an
+   * operator has renamed or copied is left out.
+   */
+  async scheduled(target: string, settings: BackupSettings, kind = 'scheduled'): Promise<readonly BackupFile[]> {
+    const isOurs = ({ file, manifest }: BackupFile): boolean =>
+      hasOwnName({ file, manifest }) &&
+      manifest.kind === kind &&
+      manifest.fleet === this.#context.fleet.last.fleet.id &&
+      manifest.target === target;
+    const listed = await this.list(target, settings);
+    return listed.ok ? listed.value.backups.filter(isOurs) : [];
+  }
+
+  /**
+   * Deletes the oldest scheduled backups, except `newest` and `kept`. Also keeps the last backup without a database
+   * warning, because a corrupt database can look like an encrypted one.
+   */
+  async prune(
+    target: string,
+    settings: BackupSettings,
+    newest: string,
+    kind = 'scheduled',
+    kept: readonly string[] = [],
+  ): Promise<void> {
+    const all = await this.scheduled(target, settings, kind);
+    const sound = all.filter(({ manifest }) => hasSoundDatabases(manifest)).map(({ file }) => file);
+    const lastSound = sound.includes(newest) ? newest : sound[0];
+    const older = all.filter(({ file }) => file !== newest && !kept.includes(file));
+    for (const { file } of older.slice(settings.keep - 1)) if (file !== lastSound) await this.#delete(target, file);
+  }
+
+  /**
+   * Deletes the scheduled snapshots that are older than every scheduled backup of their app, or else beyond its `keep`.
+   */
+  async pruneSnapshots(app: string, settings: BackupSettings): Promise<void> {
+    for (const part of snapshotParts(this.#context.fleet.last.fleet, app)) {
+      const own = await this.scheduled(part, this.settingsOf(part));
+      const oldest = ((await this.scheduled(app, settings)).at(-1) ?? own[settings.keep - 1])?.manifest.takenAt ?? '';
+      for (const { file, manifest } of own) {
+        if (manifest.takenAt < oldest) await this.#delete(part, file);
+      }
+    }
+  }
+
+  async #delete(target: string, file: string): Promise<void> {
+    const backups = await this.backupsOf(target);
+    if (!backups.ok) return;
+    await backups.value.remove(target, file);
+    await this.record(IDUNN, 'backup.deleted', target, { file });
+  }
+
+  /** Records a deployment's backup once. After a crash the engine asks again, and the host returns the same file. */
+  async recordOnce(target: string, taken: Omit<MigrationBackup, 'undo'>): Promise<void> {
+    const recent = await this.#context.store.history({ subject: target, newestFirst: true, limit: RECENT_ENTRIES });
+    if (recent.some(({ kind, body }) => kind === 'backup.taken' && Object(body).file === taken.file)) return;
+    await this.record(IDUNN, 'backup.taken', target, { ...taken });
+  }
+
+  /** Deletes the oldest backups of deployments. Those before a change of the schema stay for ever. */
+  async pruneAfter({ plan: { target }, keepsSchema }: MigrationGrant, taken: MigrationBackup): Promise<void> {
+    if (!keepsSchema) return;
+    // After a failed migration, each retry backs up a half-migrated state. Only the backup in `cut` can undo it.
+    // The one in `beforeBreak` is the way back across the last breaking change.
+    const record = await readRecord(this.#context.store, 'target', target);
+    const kept = [record?.cut, record?.beforeBreak].flatMap((one) => one?.backup ?? []);
+    await this.prune(target, this.settingsOf(target), taken.file, 'deployment', kept);
+  }
+
+  /** The backups are on the machine that served the target last, or else on that of its binding. */
+  async backupsOf(target: string): Promise<Outcome<HostBackups>> {
+    const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding.node;
+    return this.#backupsOn((await this.servedPlan(target))?.machine ?? bound ?? this.#context.machine.name, target);
+  }
+
+  #backupsOn(machine: string, target: string): Outcome<HostBackups> {
+    const { backups } = this.#drivers.hosts.on(machine);
+    const why = whyMachineRefuses(this.#context, { target, machine }, 'backup');
+    return why === null && backups !== undefined ? ok(backups) : refused(why ?? notAttached(machine));
+  }
+
+  /** A target that never served here has the state that its next deployment would have. */
+  async planOf(target: string, signal: AbortSignal): Promise<Outcome<StatefulPlan>> {
+    const served = await this.servedPlan(target);
+    const planned = served === null ? await this.#drivers.release.plan({ target }, signal) : ok({ plan: served });
+    if (!planned.ok) return planned;
+    const { plan } = planned.value;
+    const { state } = plan;
+    if (state !== null) return ok({ ...plan, state });
+    const notes = (await otherDatabases(plan.launch)).map((note) => ` ${note}.`);
+    return refused(refusal('nothing-to-back-up', `${target} keeps no state.${notes.join('')}`));
+  }
+
+  async record(by: Requester, kind: string, subject: string, body: { readonly [name: string]: Json }): Promise<void> {
+    const { store, machine } = this.#context;
+    await store.commit({
+      mutations: [],
+      history: [askedEntry(by, { kind, subject, atMs: machine.clock.wallMs(), body })],
+    });
+  }
+}

@@ -1,0 +1,49 @@
+import type { Binding, Fleet, Schedule } from '@idunn/config';
+import type { BackupLocation } from '@idunn/host';
+import { backupOfServer, snapshotTaker } from '../../core/fleet/apps.ts';
+import { isCovered } from '../offsite/settings.ts';
+
+/** Scheduled backups that are kept if the binding does not say. */
+const KEEP = 7;
+/** The default for a target that is backed up only because of `[offsite]`. The bucket keeps the older backups. */
+const KEEP_WITH_BUCKET = 2;
+
+const TRY_DAYS = 7;
+/** The schedule that `init` writes. */
+const DAILY: Schedule = { cron: '0 3 * * *', timeZone: 'UTC' };
+
+/** Where and when a target is backed up. This is no part of a plan, so a change needs no deployment. */
+export interface BackupSettings {
+  readonly location: BackupLocation;
+  readonly schedule: Schedule | null;
+  readonly keep: number;
+  /** Days between trials of a scheduled backup; 0 for none. */
+  readonly tryDays?: number;
+  /** The binding names no schedule. */
+  readonly isImplied?: true;
+}
+
+export function backupSettings(target: string, binding?: Binding): BackupSettings {
+  const { backup_root: root, backup_schedule: cron, backup_time_zone: zone, backup_keep: keep } = binding?.state ?? {};
+  return {
+    location: { target, ...(root !== undefined && { backupRoot: root }) },
+    schedule: cron === undefined ? null : { cron, timeZone: zone ?? 'UTC' },
+    keep: keep ?? KEEP,
+    tryDays: binding?.state?.backup_try_days ?? TRY_DAYS,
+  };
+}
+
+/**
+ * `[offsite]` gives its schedule to a target that has none. A Redis that no app's backup takes along has one anyway.
+ */
+export function scheduledSettings(own: BackupSettings, fleet: Fleet, target: string): BackupSettings {
+  const binding = fleet.bindings.get(target)?.binding;
+  if (snapshotTaker(fleet, target) !== null) return { ...own, schedule: null };
+  if (own.schedule !== null) return own;
+  if (fleet.offsite !== undefined && isCovered(fleet, target)) {
+    const keep = binding?.state?.backup_keep ?? KEEP_WITH_BUCKET;
+    return { ...own, schedule: fleet.offsite.schedule, keep, isImplied: true };
+  }
+  const isAlone = backupOfServer(binding) === 'snapshot' && binding?.preview_of === undefined;
+  return isAlone ? { ...own, schedule: DAILY, isImplied: true } : own;
+}

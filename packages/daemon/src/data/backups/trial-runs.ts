@@ -1,0 +1,120 @@
+// One trial or opening of a backup: which file, which release, and on which machine.
+import { basename } from 'node:path';
+import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
+import type { BackupTrial, OpenedBackup } from '@idunn/client';
+import { codeVersionOf, codeVersionOfPlan, type Plan, withRehearsalTime } from '@idunn/config';
+import type { BackupFindings, BackupTrialRequest } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { readRecord, readServicePlan } from '../../core/records.ts';
+import { asRefused, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
+import { isCovered } from '../offsite/settings.ts';
+import { type BackupKeeper, IDUNN } from './manager.ts';
+import type { TrialOrder } from './trials.ts';
+
+export interface TrialContext {
+  readonly context: DaemonContext;
+  readonly hosts: Drivers['hosts'];
+  readonly keeper: BackupKeeper;
+  readonly permit: EngineApi['releases']['permit'];
+}
+
+/** Tries the live release, as a restore would start it. If that does not fit, tries the one that the backup names. */
+export async function runTrial(
+  deps: TrialContext,
+  order: TrialOrder,
+  signal: AbortSignal,
+): Promise<Outcome<BackupTrial>> {
+  const { context, keeper } = deps;
+  const { target, by } = order;
+  const chosen = await choose(deps, order, signal);
+  if (!chosen.ok) return chosen;
+  const { file, plan } = chosen.value;
+  const backups = await keeper.backupsOf(target);
+  if (!backups.ok) return backups;
+  const host = backups.value;
+  const record = await readRecord(context.store, 'target', target);
+  async function tryWith(of: Plan, deployed: Deployable | null): Promise<Outcome<BackupFindings>> {
+    // I13
+    const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
+    const request = { file, plan: withRehearsalTime(of, record?.explicitWaits), ...release };
+    const tooOld = refusal('agent-too-old', `The agent of ${of.machine} is too old for a test restore.`);
+    return host.tryOut?.(request, signal).catch(asRefused) ?? refused(tooOld);
+  }
+  const first = await tryWith(plan, record && lastServed(record));
+  if (!first.ok) return first;
+  let [findings, commit] = [first.value, codeVersionOfPlan(plan)];
+  const named = record?.admissions?.find(
+    (one) => codeVersionOf(one) === findings.revision && findings.revision !== commit,
+  );
+  const older = findings.isUnfit && named && (await readServicePlan(context.store, named.plan));
+  if (named && older && older.state && (await deps.hosts.on(plan.machine).release.installed(named.release)).ok) {
+    const second = await tryWith(older, named);
+    const own = named.revision === plan.source.commit ? 'images' : 'commit';
+    const note = `The live release does not run on this data. A restore needs the backup’s own ${own} too.`;
+    if (second.ok)
+      [findings, commit] = [{ ...second.value, notes: [note, ...second.value.notes] }, codeVersionOf(named)];
+  }
+  const { isUnfit: _, revision: __, ...found } = findings;
+  const hasOffsite = order.file === undefined && isCovered(context.fleet.last.fleet, target);
+  const read = () => host.read(target, file);
+  const offsite =
+    hasOffsite && (found.outcome === 'verified' || found.outcome === 'loaded')
+      ? await (await import('../offsite/actions.ts')).compare(context, { target, name: basename(file), read }, signal)
+      : null;
+  const triedAt = new Date(context.machine.clock.wallMs()).toISOString();
+  const trial = { target, file, triedAt, commit, ...found, notes: [...found.notes], ...(offsite && { offsite }) };
+  const { outcome, reason } = trial;
+  const body = { file, outcome, ...(reason !== null && { because: reason }), ...(offsite && { offsite }) };
+  if (!signal.aborted) await keeper.record(by, 'backup-trial.ended', target, body);
+  return ok({ schema: 'idunn.backup-trial/v1', ...trial });
+}
+
+/** Loads a backup, and keeps it until `use` has ended. */
+export async function runOpening(
+  deps: TrialContext,
+  order: TrialOrder,
+  signal: AbortSignal,
+  use: (opened: OpenedBackup, signal: AbortSignal) => Promise<void>,
+): Promise<Outcome<unknown>> {
+  const { target, by } = order;
+  const chosen = await choose(deps, order, signal);
+  if (!chosen.ok) return chosen;
+  const { file, plan } = chosen.value;
+  const barred = whyMachineRefuses(deps.context, { target, machine: plan.machine }, 'backup --open');
+  if (barred !== null) return refused(barred);
+  const { openBackup } = deps.hosts.local;
+  if (openBackup === undefined) throw new TypeError('a daemon runs on Linux');
+  return openBackup(chosen.value, signal, async ({ notes, ...copy }, ending) => {
+    await deps.keeper.record(by, 'backup.opened', target, { file });
+    await use({ schema: 'idunn.opened-backup/v1', target, file, ...copy, notes: [...notes] }, ending);
+  });
+}
+
+async function choose(
+  { context, keeper }: TrialContext,
+  { target, file, by }: TrialOrder,
+  signal: AbortSignal,
+): Promise<Outcome<BackupTrialRequest>> {
+  const plan = await keeper.planOf(target, signal);
+  if (!plan.ok) return plan;
+  if (file !== undefined) return ok({ plan: plan.value, file });
+  const listed = await keeper.listTaken(target, keeper.settingsOf(target));
+  if (!listed.ok) return listed;
+  // What a restore replaced may well be broken, and only the first two kinds go off-site.
+  const kinds = ['scheduled', 'manual', ...(by === IDUNN ? [] : ['migration', 'deployment'])];
+  const { backups, unreadable, directory } = listed.value;
+  const own = backups.find(
+    ({ manifest }) => manifest.fleet === context.fleet.last.fleet.id && kinds.includes(manifest.kind),
+  );
+  // Names sort by time. A newer file whose very beginning is damaged must not be passed over.
+  const damaged = unreadable.filter((one) => /_\d{4}-[^/]*_(?:scheduled|manual)\.tar\.gz$/.test(one.file));
+  const newest = [...(own ? [own] : []), ...damaged]
+    .map((one) => one.file)
+    .toSorted()
+    .at(-1);
+  if (newest !== undefined) return ok({ plan: plan.value, file: newest });
+  const remedy = `Take one with idunn backup ${target}, or name a file.`;
+  return refused(refusal('backup-unreadable', `${target} has no backup in ${directory}.`, { remedy }));
+}

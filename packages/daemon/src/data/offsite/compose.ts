@@ -1,0 +1,100 @@
+import { type EngineApi, WHOLE_FLEET } from '@idunn/authority';
+import { type Outcome, ok, refusal, refused, Turns } from '@idunn/kernel';
+import type { OffsiteParts } from '../../access/api/deps.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { snapshotTaker } from '../../core/fleet/apps.ts';
+import type { BackupKeeper } from '../backups/manager.ts';
+import { type LocalBackup, LocalBackups } from './local.ts';
+import type { BucketKnowledge } from './marker-ports.ts';
+import { isOfWholeFleet, restoredElsewhere } from './markers.ts';
+import { possibleLoss } from './possible-loss.ts';
+import { isCovered, NOT_CONFIGURED } from './settings.ts';
+import { OffsiteUploader } from './uploader.ts';
+
+const actions = () => import('./actions.ts');
+
+interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'>, BucketKnowledge {
+  readonly keeper: BackupKeeper;
+  /** Makes the scheduler, and then the uploader, apply changed settings. */
+  readonly look: () => void;
+  /** Deletes a target's old scheduled backups, as the scheduler does after it has taken `newest`. */
+  readonly prune: (target: string, newest: string) => Promise<void>;
+}
+
+export function composeOffsite(
+  context: DaemonContext,
+  { keeper, hosts, source, look, prune, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
+  engine: Pick<EngineApi, 'reportBackups'>,
+): { readonly parts: OffsiteParts; readonly uploader: OffsiteUploader } {
+  const { fleet, machine, directories } = context;
+  const local = new LocalBackups(context, keeper, source, hosts.local.backups);
+  const imports = new Turns();
+  /** An upload of what was restored elsewhere would pass for newer than the new machine's backups. */
+  const stillOurs = (backups: readonly LocalBackup[]): LocalBackup[] =>
+    watch.markers.some(isOfWholeFleet) ? [] : backups.filter(({ subject }) => !watch.markerOf(subject));
+  const uploader = new OffsiteUploader({
+    settings: () => fleet.last.fleet.offsite,
+    local,
+    prepare: async () => (await import('./folders.ts')).ownFolders(directories.state, fleet.last.fleet.id),
+    async upload(settings, round) {
+      const checked = await watch.check();
+      return checked.ok
+        ? (await actions()).upload(context, settings, { ...round, local: stillOurs(round.local) })
+        : checked;
+    },
+    listed: (backups) => void lastSeen.update({ backups }),
+    lastDrill: () => lastSeen.read().lastDrill,
+    report: (causes, unsure) => engine.reportBackups(WHOLE_FLEET, causes, unsure),
+    clock: machine.clock,
+    timers: machine.timers,
+    log: (text) => context.log.warn({ part: 'offsite' }, text),
+  });
+  const list: OffsiteParts['list'] = async () => {
+    if ((await fleet.read()).fleet.offsite === undefined) return NOT_CONFIGURED;
+    look();
+    const checked = await watch.check();
+    return checked.ok ? (await actions()).list(context, stillOurs((await local.list()).backups)) : checked;
+  };
+  const parts: OffsiteParts = {
+    list,
+    isRestoredElsewhere,
+    possibleLoss: (target) => possibleLoss(fleet.last.fleet, target, lastSeen.read().backups),
+    importService: (request, by) =>
+      imports.take('import', async () => (await import('./import-service.ts')).importService(context, request, by)),
+    async init(request) {
+      const written = await (await actions()).init(context, request);
+      if (!written.ok) return written;
+      // Retry now, because failed uploads may have been waiting for new bucket credentials.
+      uploader.taken();
+      // A read that is under way may have the old settings, and the listing must not join it.
+      await watch.check();
+      return list();
+    },
+    async backUp(by, signal = uploader.stopped) {
+      const now = await fleet.read();
+      if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
+      const replaced = watch.markers.find(isOfWholeFleet);
+      if (replaced !== undefined) return refused(restoredElsewhere(replaced));
+      let taken: Outcome<unknown> = ok(null);
+      const { bindings, offsite } = now.fleet;
+      // An invalid binding is refused by name, not skipped.
+      const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
+      for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
+        if (watch.markerOf(target) !== undefined) continue;
+        if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(now.fleet, target)) continue;
+        const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
+        // Manual backups are never deleted.
+        const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
+        if (one.ok) await prune(target, one.value.file);
+        else if (one.refusal.code !== 'nothing-to-back-up') taken = one;
+        const missed = one.ok ? (one.value.missed ?? []) : [];
+        if (missed.length > 0) taken = refused(refusal('backup-failed', `${target}: ${missed.join(' ')}`));
+      }
+      const uploaded = await uploader.run(true);
+      if (!taken.ok) return taken;
+      return uploaded.ok ? list() : uploaded;
+    },
+  };
+  return { parts, uploader };
+}

@@ -1,0 +1,34 @@
+// The fleet's own backup holds every secret and key. Whoever chooses its recovery key can read them all.
+import { WHOLE_FLEET } from '@idunn/authority';
+import type { Offsite } from '@idunn/client';
+import { type Outcome, refusal, refused } from '@idunn/kernel';
+import type { FastifyRequest } from 'fastify';
+import type { OffsiteParts } from '../../access/api/deps.ts';
+import { isGuest } from '../../access/api/requester.ts';
+import type { ParsedRequest } from '../../access/api/serve.ts';
+import type { DaemonContext } from '../../core/context.ts';
+
+/** In a region, the settings come from the app's home, but the form would set the bucket of the page's machine. */
+export const whyNoBucketForm = (request: FastifyRequest): string | undefined =>
+  isGuest(request) ? 'This app runs on another server. Set up the bucket in that server’s dashboard.' : undefined;
+
+/** A session sets only the first recovery key. The history notes who chose the bucket. */
+export async function initFromPage(
+  context: DaemonContext,
+  offsite: OffsiteParts,
+  { body, by }: Pick<ParsedRequest<'initOffsite'>, 'body' | 'by'>,
+): Promise<Outcome<Offsite>> {
+  if (body.recipients !== undefined && (await context.fleet.read()).fleet.offsite !== undefined) {
+    const remedy = 'The server’s owner can change it with `idunn offsite init`.';
+    return refused(refusal('role-insufficient', 'The server already has a recovery key, which stays.', { remedy }));
+  }
+  const [{ recordGrant }, requester] = [await import('../../apps/new-service/add.ts'), await by()];
+  const done = await offsite.init(body);
+  if (done.ok)
+    await recordGrant(context, requester, {
+      kind: 'offsite.set',
+      subject: WHOLE_FLEET,
+      body: { name: done.value.bucket },
+    });
+  return done;
+}

@@ -1,0 +1,117 @@
+// Reads an app's bindings from another fleet's backup, and fits them to this machine.
+import { readdir, readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding, withSetting } from '@idunn/config';
+import { dataDirectoryOf, freePort, isFreePort, stateRootOf } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { tomlOf } from '../../apps/domains/edit.ts';
+import { movedToRoot } from '../../apps/variables/moved-root.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import { MACHINE } from '../../hosts/machine.ts';
+import { namesIn } from '../records-tool/context.ts';
+
+/** The app's parts, and then the app. Each document names the file that it will have in `directory`. */
+export async function bindingsInBackup(
+  configuration: string,
+  service: string,
+  directory: string,
+): Promise<Outcome<readonly BindingDocument[]>> {
+  const all: BindingDocument[] = [];
+  for (const name of (await namesIn(join(configuration, 'bindings'))).filter((one) => /^[^.].*\.toml$/.test(one))) {
+    const parsed = parseBinding(
+      await readFile(join(configuration, 'bindings', name)),
+      join(directory, 'bindings', name),
+    );
+    if (parsed.ok) all.push(parsed.value);
+    else if (basename(name, '.toml') === service) return parsed;
+  }
+  const app = all.find(({ binding }) => binding.target === service);
+  if (app === undefined || (app.binding.part_of ?? app.binding.preview_of) !== undefined) {
+    const apps = all.flatMap(({ binding }) => ((binding.part_of ?? binding.preview_of) ? [] : binding.target));
+    const remedy = `Name one of these with --service: ${apps.join(', ')}. An app brings its parts along.`;
+    return refused(refusal('offsite-backup-missing', `The fleet’s backup has no app ${service}.`, { remedy }));
+  }
+  if (app.binding.region !== undefined) {
+    const remedy = 'Run idunn region ended MACHINE on another member, which then takes it over.';
+    return refused(refusal('service-elsewhere', `${service} is in a region, which has newer data.`, { remedy }));
+  }
+  return ok([...all.filter(({ binding }) => binding.part_of === service), app]);
+}
+
+export interface FittedBindings {
+  readonly bindings: readonly BindingDocument[];
+  /** Sentences about what differs from the old machine. */
+  readonly changes: readonly string[];
+}
+
+/** Each keeps its ports and its data directory, unless something here has them. No other service is disturbed. */
+export async function fitBindings(
+  context: DaemonContext,
+  arriving: readonly BindingDocument[],
+): Promise<Outcome<FittedBindings>> {
+  const { fleet } = context.fleet.last;
+  const bindings: BindingDocument[] = [];
+  const changes: string[] = [];
+  for (const { binding, document } of arriving) {
+    const others = [...fleetOn(fleet, MACHINE).bindings.values(), ...bindings].map((one) => one.binding);
+    let text = binding.node === MACHINE ? document.text : document.text.replace(/^\s*node\s*=.*\n/m, '');
+    const root = await otherRoot(context, binding, others);
+    if (root !== null) {
+      text = withDataDirectory(text, binding, root);
+      changes.push(`${binding.state?.root} is in use here, so ${binding.target} keeps its data in ${root}.`);
+    }
+    const taken = others.flatMap(portsOf);
+    for (const key of ['listen', 'internal'] as const) {
+      const address = binding.route?.[key];
+      const isShared = key === 'listen' && Boolean(binding.route?.names.length || binding.route?.prefixes);
+      if (address === undefined || isShared) continue;
+      if (!taken.includes(address.port) && (await isFreePort(address.port))) continue;
+      const port = await portAfter(context, address.port, [
+        ...taken,
+        ...arriving.flatMap((one) => portsOf(one.binding)),
+      ]);
+      taken.push(port);
+      text = withSetting(text, 'route', key, tomlOf({ ...address, port }));
+      changes.push(`Port ${address.port} is in use here, so ${binding.target} listens on ${port}.`);
+    }
+    const fitted = parseBinding(text, document.file);
+    if (!fitted.ok) return fitted;
+    bindings.push(fitted.value);
+  }
+  const [fault] = bindTogether([...fleet.bindings.values(), ...bindings]).faults;
+  if (fault === undefined) return ok({ bindings, changes });
+  const remedy = 'Change the service that has it here, or choose another server with --on.';
+  return refused(refusal('init-exists', `${basename(fault.file)} does not fit here: ${fault.message}.`, { remedy }));
+}
+
+/** Variables follow the data. Those of a Compose project name paths in its containers, which do not change. */
+export function withDataDirectory(text: string, { state, compose, environment }: Binding, root: string): string {
+  let changed = withSetting(text, 'state', 'root', tomlOf(root));
+  if (state === undefined || compose !== undefined) return changed;
+  for (const [name, bound] of Object.entries(movedToRoot(environment, { from: state.root, to: root })))
+    changed = withSetting(changed, 'environment', name, tomlOf(bound));
+  return changed;
+}
+
+const portsOf = ({ route }: Binding): number[] =>
+  [route?.listen, route?.internal, route?.redirect].flatMap((address) => address?.port ?? []);
+
+async function portAfter(context: DaemonContext, port: number, taken: readonly number[]): Promise<number> {
+  const next = await freePort(join(context.fleet.directory, 'bindings'), port + 1);
+  return taken.includes(next) ? portAfter(context, next, taken) : next;
+}
+
+/** `null` if the binding's own will do. Files in it are another service's, or older than the backup. */
+async function otherRoot(
+  { fleet, machine }: DaemonContext,
+  { target, state }: Binding,
+  others: readonly Binding[],
+): Promise<string | null> {
+  const isFree = async (root: string): Promise<boolean> =>
+    others.every((one) => one.state?.root !== root) && (await readdir(root).catch(() => [])).length === 0;
+  if (state === undefined || (await isFree(state.root))) return null;
+  const usual = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
+  let root = usual;
+  for (let count = 2; !(await isFree(root)); count++) root = `${usual}-${count}`;
+  return root;
+}

@@ -1,0 +1,133 @@
+// The backups on the fleet's machines that belong in the bucket.
+import { mkdir, rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { WHOLE_FLEET } from '@idunn/authority';
+import type { GitSource } from '@idunn/drivers';
+import type { HostBackups } from '@idunn/host';
+import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { type BackupFile, fileNameOf } from '@idunn/stores';
+import type { DaemonContext } from '../../core/context.ts';
+import { builtLast } from '../../deploy/verify/dossier.ts';
+import { asRefused } from '../../hosts/machines/refusals.ts';
+import { backUpFleet } from '../backups/fleet-backup.ts';
+import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
+import { namesIn } from '../records-tool/context.ts';
+import { fleetSubject } from './layout.ts';
+import { bundleOf, isCovered, localOrigin, sourcesIn } from './settings.ts';
+
+export interface LocalBackup {
+  readonly file: string;
+  readonly bytes: number;
+  readonly name: string;
+  readonly subject: string;
+  readonly takenAt: string;
+  /** Streams the file from its machine. */
+  readonly read: () => AsyncGenerator<Uint8Array>;
+}
+
+export const localBackup = ({
+  file,
+  bytes,
+  manifest: { target, fleet, takenAt },
+}: BackupFile): Omit<LocalBackup, 'read'> => ({
+  file,
+  bytes,
+  name: basename(file),
+  subject: target === WHOLE_FLEET ? fleetSubject(fleet) : target,
+  takenAt,
+});
+
+export class LocalBackups {
+  readonly #context: DaemonContext;
+  readonly #keeper: BackupKeeper;
+  readonly #source: Pick<GitSource, 'bundle'>;
+  readonly #backups: HostBackups;
+
+  constructor(context: DaemonContext, keeper: BackupKeeper, source: Pick<GitSource, 'bundle'>, backups: HostBackups) {
+    this.#backups = backups;
+    this.#context = context;
+    this.#keeper = keeper;
+    this.#source = source;
+  }
+
+  /** Scheduled and manual backups. A directory that cannot be read keeps no other from being uploaded. */
+  async list(): Promise<{ readonly backups: readonly LocalBackup[]; readonly faults: readonly Refusal[] }> {
+    const { fleet, targets } = this.#context.fleet.last;
+    const [backups, faults]: [LocalBackup[], Refusal[]] = [[], []];
+    for (const subject of [fleetSubject(fleet.id), ...targets.filter((target) => isCovered(fleet, target))]) {
+      const listed = await this.#listOf(subject, targets.includes(subject)).catch(asRefused);
+      if (listed.ok) backups.push(...listed.value);
+      else faults.push(listed.refusal);
+    }
+    return { backups, faults };
+  }
+
+  /** A machine on which nothing has served must not upload a backup that would look like the fleet's newest. */
+  async hasServed(): Promise<boolean> {
+    for (const target of this.#context.fleet.last.targets) {
+      if ((await builtLast(this.#context.store, target)) !== null) return true;
+    }
+    return false;
+  }
+
+  /** Backs up the fleet itself. If an origin's commits are unavailable, it continues and reports that in `lacks`. */
+  async takeFleet(signal: AbortSignal): Promise<Outcome<{ readonly lacks: Refusal | null }>> {
+    const { fleet, machine } = this.#context;
+    const bundled = await this.#bundleOrigins(signal);
+    const site = { ...machine, directory: fleet.directory, signal };
+    const taken = await backUpFleet(site, { to: null, reason: null }, 'scheduled');
+    if (!taken.ok) return taken;
+    const { file, bytes, digest } = taken.value;
+    await this.#keeper.record(IDUNN, 'backup.taken', WHOLE_FLEET, { file, bytes, digest });
+    return ok({ lacks: bundled.ok ? null : bundled.refusal });
+  }
+
+  /** Deletes scheduled backups of the fleet. */
+  async remove(backups: readonly LocalBackup[]): Promise<void> {
+    for (const { file } of backups.filter(({ name }) => name.endsWith('_scheduled.tar.gz'))) {
+      await rm(file, { force: true });
+      await this.#keeper.record(IDUNN, 'backup.deleted', WHOLE_FLEET, { file });
+    }
+  }
+
+  async #listOf(subject: string, isTarget: boolean): Promise<Outcome<LocalBackup[]>> {
+    const host = isTarget ? await this.#keeper.backupsOf(subject) : ok(this.#backups);
+    if (!host.ok) return host;
+    const ofFleet = { target: subject, backupRoot: this.#directory };
+    const listed = await host.value.list(isTarget ? this.#keeper.settingsOf(subject).location : ofFleet);
+    if (!listed.ok) return listed;
+    const isOurs = ({ file, manifest }: BackupFile): boolean =>
+      manifest.fleet === this.#context.fleet.last.fleet.id &&
+      manifest.target === (isTarget ? subject : WHOLE_FLEET) &&
+      ['scheduled', 'manual'].includes(manifest.kind) &&
+      basename(file) === fileNameOf({ ...manifest, target: subject });
+    const ours = listed.value.backups.filter(isOurs);
+    return ok(ours.map((one) => ({ ...localBackup(one), read: () => host.value.read(one.manifest.target, one.file) })));
+  }
+
+  get #directory(): string {
+    return join(this.#context.directories.state, 'backups');
+  }
+
+  async #bundleOrigins(signal: AbortSignal): Promise<Outcome<unknown>> {
+    const { directories, store } = this.#context;
+    const { fleet, targets } = this.#context.fleet.last;
+    const sources = sourcesIn(directories.state);
+    await mkdir(sources, { recursive: true, mode: 0o700 });
+    const wanted = new Set<string>();
+    let outcome: Outcome<unknown> = ok(null);
+    for (const target of targets) {
+      const binding = fleet.bindings.get(target)?.binding;
+      if (binding !== undefined && (localOrigin(binding) === null || binding.preview_of)) continue;
+      const file = bundleOf(directories.state, target);
+      wanted.add(basename(file));
+      const served = await builtLast(store, target);
+      // The Git cache holds only commits fetched from the origin. Pushed commits are in the backup anyway.
+      if (served?.plan.source.origin.startsWith('/') !== true) continue;
+      const bundled = await this.#source.bundle(target, file, signal);
+      if (!bundled.ok) outcome = bundled;
+    }
+    for (const name of await namesIn(sources)) if (!wanted.has(name)) await rm(join(sources, name));
+    return outcome;
+  }
+}

@@ -1,0 +1,56 @@
+// What a restore from the bucket would bring back, and so what the loss of a machine would cost.
+import type { PossibleLoss, StoredBackup } from '@idunn/client';
+import type { Fleet } from '@idunn/config';
+import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.ts';
+import { isOfFleet, madeAt } from './layout.ts';
+import { isCovered } from './settings.ts';
+
+/** `backups` are newest first. A database server has none, because its data is in those of its apps. */
+export function backupToRestore(fleet: Fleet, target: string, backups: readonly StoredBackup[]): StoredBackup | null {
+  const isStore = backupOfServer(fleet.bindings.get(target)?.binding) === 'store' && storesIn(fleet, target).length > 0;
+  const own = isStore ? [] : backups.filter(({ subject }) => subject === target);
+  // A queue that is newer than its app's data lacks the jobs whose results that data lacks too.
+  const app = snapshotTaker(fleet, target)?.target;
+  const ofApp = backups.find(({ subject }) => subject === app);
+  return own.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? own.at(-1) ?? null;
+}
+
+/** The services whose backups together hold the data of this one and of its parts. */
+function holdersOf(fleet: Fleet, target: string): string[] {
+  const own = fleet.bindings.get(target)?.binding;
+  const all = [own ?? [], fleet.parts?.get(target) ?? []].flat().filter(({ state }) => state !== undefined);
+  return all.flatMap((one) => {
+    const apps = backupOfServer(one) === 'store' ? storesIn(fleet, one.target) : [];
+    return apps.length > 0 ? apps : one.target;
+  });
+}
+
+const everything = (reason: string): PossibleLoss => ({ kind: 'everything', since: null, reason });
+
+/**
+ * `uploaded` is absent if the bucket has never answered. A backup's time is when its copy began, so it holds every
+ * earlier write. Returns `undefined` for a service without data, a preview, and a service that its region copies.
+ */
+export function possibleLoss(
+  fleet: Fleet,
+  target: string,
+  uploaded: readonly StoredBackup[] | undefined,
+): PossibleLoss | undefined {
+  const binding = fleet.bindings.get(target)?.binding;
+  const holders = holdersOf(fleet, target);
+  if (holders.length === 0 || (binding?.preview_of ?? binding?.region) !== undefined) return undefined;
+  if (fleet.offsite === undefined) return everything('no off-site backups; run idunn offsite init URL');
+  if (uploaded === undefined) return { kind: 'unknown', since: null, reason: 'the bucket has not answered yet' };
+  const times: string[] = [];
+  for (const holder of holders) {
+    const backup = backupToRestore(fleet, holder, uploaded);
+    const next = isCovered(fleet, holder) ? 'run idunn offsite backup' : 'idunn offsite list says why';
+    if (backup === null) return everything(`the bucket has no backup of ${holder}; ${next}`);
+    times.push(madeAt(backup));
+  }
+  // The data is of no use without the secrets and commits that go with it.
+  const ofFleet = uploaded.find(isOfFleet);
+  if (ofFleet === undefined) return everything('the bucket lacks its settings and secrets; run idunn offsite backup');
+  const since = times.reduce((oldest, time) => (time < oldest ? time : oldest), madeAt(ofFleet));
+  return { kind: 'since', since, reason: null };
+}

@@ -1,0 +1,71 @@
+import type { DoctorCheck, PostgresCheck } from '@idunn/client';
+import { boundServerState, machineOfFiles, SERVER_NAMES, type StateContract, serverStoreOf } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Hosts } from '../../hosts/machines/hosts.ts';
+import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
+
+type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
+
+const SET_UP = /^postgresql:\/\/([\w-]+):\w+@127\.0\.0\.1:(\d+)\/\1$/;
+const MYSQL_SET_UP = /^mysql:\/\/idunn_[0-9a-f]{16}:[\w-]+@127\.0\.0\.1:(\d+)$/;
+
+/** Checks the server that a binding names. That needs no plan, so it works before the first deployment. */
+export async function checkBoundServer(
+  context: Context,
+  hosts: Hosts,
+  target: string,
+): Promise<Outcome<PostgresCheck>> {
+  const reading = await context.fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const binding = reading.value.fleet.bindings.get(target)?.binding;
+  const state = binding && boundServerState(binding);
+  const server = serverStoreOf(state);
+  if (binding?.compose !== undefined) {
+    const reason = `${target} is a Compose project, whose databases are its own.`;
+    return refused(refusal('postgres-not-used', reason, { remedy: 'Set the database up in its compose file.' }));
+  }
+  if (!binding || !state || !server)
+    return refused(refusal('postgres-not-used', `No binding gives ${target} a database server.`));
+  const { secret, kind } = server;
+  const stored =
+    'storedFor' in secret && secret.storedFor === target ? await context.secrets.read(target, secret.name) : null;
+  const isMissing = stored?.ok === false && stored.refusal.code === 'secret-not-set';
+  const url = stored?.ok ? stored.value.toString() : '';
+  const [, role, ofRole] = SET_UP.exec(url) ?? [];
+  const port = role === `idunn_${state.stateId}` ? ofRole : MYSQL_SET_UP.exec(url)?.[1];
+  return ok({
+    schema: 'idunn.postgres-check/v1',
+    target,
+    ...(kind === 'mysql' && { kind }),
+    machine: machineOfFiles(binding),
+    database: state.stateId,
+    secret: secret.name,
+    url: stored === null ? 'external' : isMissing ? 'missing' : 'stored',
+    ...(port !== undefined && { localPort: Number(port) }),
+    checks: await checksOf(hosts, binding.node, target, state),
+  });
+}
+
+/** The lines of `idunn doctor` for every binding with a database server. */
+export async function postgresChecks({ fleet }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
+  const checks = [...fleet.last.fleet.bindings].map(async ([target, { binding }]) => {
+    const state = boundServerState(binding);
+    return state === null ? [] : checksOf(hosts, binding.node, target, state);
+  });
+  return (await Promise.all(checks)).flat();
+}
+
+async function checksOf(hosts: Hosts, machine: string, target: string, state: StateContract): Promise<DoctorCheck[]> {
+  const [kind, call] = state.mysql ? (['mysql', 'checkMysql'] as const) : (['postgres', 'checkPostgres'] as const);
+  let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${SERVER_NAMES[kind]}.`);
+  try {
+    const checks = await hosts.on(machine).upkeep[call]?.(target, state);
+    if (checks !== undefined) return [...checks];
+  } catch (fault) {
+    const ofAgent = refusalOfAgent(fault);
+    if (ofAgent === null) throw fault;
+    why = ofAgent;
+  }
+  return [{ check: `${kind} ${target}`, verdict: 'unknown', detail: why.reason, remedy: why.remedy }];
+}

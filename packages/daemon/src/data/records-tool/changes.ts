@@ -1,0 +1,79 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Upgrade } from '@idunn/client';
+import {
+  type AnyPlan,
+  type BindingDocument,
+  behaviourChanges,
+  FALLBACK_RECIPE,
+  type Fleet,
+  faultsOf,
+  GENERATED_RECIPE,
+  inputWarnings,
+} from '@idunn/config';
+import { cachedSource, draftFacts, linuxSystem } from '@idunn/host';
+import { digestBytes, type Outcome, ok } from '@idunn/kernel';
+import { heldPackage, whyNotReplanned } from '@idunn/release';
+import { RECORDS } from '../../core/context.ts';
+import { openFleet } from '../../core/fleet/fleet-source.ts';
+import { MACHINE } from '../../hosts/machine.ts';
+import type { MaintenanceContext } from './context.ts';
+import { livePlans, readRecords } from './records.ts';
+
+type ServiceChange = NonNullable<Upgrade['changes']>[number];
+
+const GIT_LIMIT_MS = 30_000;
+
+/** Reads each binding and live recipe with this version, and names what differs from the release `since`. */
+export async function serviceChanges(
+  context: MaintenanceContext,
+  { since }: { readonly since: string },
+): Promise<Outcome<readonly ServiceChange[]>> {
+  const opened = await openFleet(context.directory, context.account);
+  if (!opened.ok) return opened;
+  const { fleet } = opened.value.last;
+  const { state } = fleet.directories;
+  const plans = existsSync(join(state, RECORDS)) ? await readRecords(context, state, livePlans) : ok([]);
+  if (!plans.ok) return plans;
+  const host = draftFacts(context.account.environment, context.clock);
+  const changes: ServiceChange[] = [];
+  for (const [service, bound] of fleet.bindings) {
+    const add = (kind: ServiceChange['kind'], texts: readonly string[]): void =>
+      void changes.push(...texts.map((text) => ({ service, kind, text })));
+    const plan = (Array.isArray(plans.value) && plans.value.find(({ target }) => target === service)) || null;
+    add('behaviour', behaviourChanges(since, bound, plan));
+    add('warning', inputWarnings(bound.binding, plan));
+    if (plan === null) continue;
+    const recipe = await liveRecipe(context, fleet, bound, plan);
+    if (recipe === null || digestBytes(recipe) !== plan.source.recipeDigest) {
+      add('unchecked', ['The live recipe is not on this machine. Check it afterwards with idunn plan.']);
+      continue;
+    }
+    const isHere = plan.machine === MACHINE && bound.binding.node === MACHINE;
+    const refusal = await whyNotReplanned(fleet, bound, { plan, recipe }, isHere ? host : null);
+    if (refusal === null) continue;
+    const faults = faultsOf(refusal).map(({ file, line, message }) => `${file}:${line}: ${message}`);
+    add('refused', faults.length > 0 ? faults : [refusal.reason]);
+  }
+  return ok(changes);
+}
+
+/** A release does not keep its recipe. An upgrade must not depend on the network, so nothing is fetched. */
+async function liveRecipe(
+  { account, clock, user }: MaintenanceContext,
+  { directories, source }: Fleet,
+  { binding }: BindingDocument,
+  plan: AnyPlan,
+): Promise<Uint8Array | null> {
+  if (plan.package !== undefined) {
+    const held = await heldPackage(directories.releases, plan.package.digest);
+    return (held.ok && held.value?.recipe) || null;
+  }
+  if (plan.source.files !== undefined) return Buffer.from(plan.source.files[GENERATED_RECIPE] ?? '');
+  if (plan.source.recipePath === FALLBACK_RECIPE) return Buffer.from(binding.source.fallback?.recipe ?? '');
+  if (!existsSync(join(directories.cache, 'git'))) return null;
+  const options = { directories, clock, reading: () => ({ uid: user.uid, ...source }) };
+  const caches = cachedSource(linuxSystem(account.environment), options);
+  const cached = await caches.cachedRecipe(plan.target, plan.source, AbortSignal.timeout(GIT_LIMIT_MS));
+  return cached.ok ? cached.value : null;
+}

@@ -1,0 +1,79 @@
+// What `idunn add` writes into a lone Dockerfile's binding, and what it shows for a compose file. Pure.
+import type { AddServerRequest } from '@idunn/client';
+import {
+  type Binding,
+  type BindingDocument,
+  type ProjectServer,
+  passwordVariableOf,
+  serverContainer,
+  withSetting,
+} from '@idunn/config';
+import { partNamed } from '@idunn/init';
+import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
+import { tomlOf } from '../../apps/domains/edit.ts';
+
+/** Outside a project, MariaDB has the version of the machine's package. */
+const MARIADB_VERSION = '11';
+
+/** What a second run leaves out stays as it is. */
+export function wantedContainer({ compose }: Binding, { kind, version, variables }: AddServerRequest): ProjectServer {
+  const known = compose?.servers?.find((one) => one.kind === kind);
+  const usual = SERVERS[kind].store === null ? 'REDIS_URL' : 'DATABASE_URL';
+  const names = known === undefined && variables.length === 0 ? [usual] : variables;
+  const parts = names.map((name) => [name, partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url'] as const);
+  return {
+    kind,
+    version: version ?? known?.version ?? SERVERS[kind].version ?? MARIADB_VERSION,
+    variables: { ...known?.variables, ...Object.fromEntries(parts) },
+  };
+}
+
+export function bindingWithServer(
+  { binding, document }: BindingDocument,
+  server: ProjectServer,
+  { dockerfile, replace }: { readonly dockerfile: string; readonly replace: boolean },
+): Outcome<string> {
+  const { target, compose, environment, route } = binding;
+  const [names, password] = [Object.keys(server.variables), passwordVariableOf(server.kind)];
+  const others = (compose?.servers ?? []).filter(({ kind }) => kind !== server.kind);
+  const shared = names.find((name) => others.some(({ variables }) => Object.hasOwn(variables, name)));
+  if (shared !== undefined) {
+    const remedy = 'Name another variable with --variable.';
+    return refused(refusal('init-exists', `${shared} leads to another server of ${target}.`, { remedy }));
+  }
+  const taken = names.filter((name) => name !== password && Object.hasOwn(environment, name));
+  if (taken.length > 0 && !replace) {
+    const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
+    return refused(refusal('init-exists', `${target} has a value for ${taken.join(' and ')} already.`, { remedy }));
+  }
+  const servers = [...others, server].toSorted((one, other) => one.kind.localeCompare(other.kind));
+  let text = taken.reduce((sum, name) => withSetting(sum, 'environment', name, null), document.text);
+  text = withSetting(text, 'compose', 'dockerfile', tomlOf(dockerfile));
+  text = withSetting(text, 'compose', 'servers', tomlOf(servers));
+  // Only a project of one container needs no line for its website.
+  if (route !== undefined && compose?.website === undefined) text = withSetting(text, 'compose', 'website', '"app"');
+  if (Object.hasOwn(environment, password)) return ok(text);
+  text = withSetting(text, 'environment', password, tomlOf({ secret: password }));
+  if (Object.hasOwn(binding.secret, password)) return ok(text);
+  return ok(`${text}\n[secret.${password}]\nstored = true\ngenerate = true\n`);
+}
+
+/** The lines to merge into a compose file, in which the service `app` uses the server. */
+export function composeLines(server: ProjectServer, app: string): readonly string[] {
+  const password = `\${${passwordVariableOf(server.kind)}:?}`;
+  const { service, volume, variables } = serverContainer(server, password, password);
+  return yamlLines({
+    services: {
+      [app]: { environment: variables, depends_on: { [server.kind]: { condition: 'service_healthy' } } },
+      [server.kind]: { ...service, volumes: [`${volume.source}:${volume.target}`] },
+    },
+    volumes: { [volume.source]: {} },
+  });
+}
+
+const yamlLines = (table: object): readonly string[] =>
+  Object.entries(table).flatMap(([key, value]) =>
+    typeof value === 'string' || Array.isArray(value)
+      ? [`${key}: ${JSON.stringify(value)}`]
+      : [`${key}:`, ...yamlLines(value).map((line) => `  ${line}`)],
+  );

@@ -1,0 +1,64 @@
+import { howToKeep, refusedWrite } from '@idunn/client/words';
+import { projectOf } from '@idunn/config';
+import type { Host, LocalHost } from '@idunn/host';
+import { type Timers, within } from '@idunn/kernel';
+import type { ApiParts } from '../access/api/deps.ts';
+import type { ReadTarget } from '../access/api/status.ts';
+import type { DaemonContext } from '../core/context.ts';
+import { servedLast } from '../deploy/verify/dossier.ts';
+import { volumeNotes } from './project-writes.ts';
+
+const LOG_LINES = 200;
+const DOCTOR_TARGETS = 50;
+/** `status` does not wait longer for a slow engine or machine. */
+const LOOK_MS = 3_000;
+
+type WriteNote = { readonly detail: string; readonly remedy: string };
+
+/** What a service writes outside its stores, or fails to. It looks only when someone asks. */
+export function writeNotes(
+  host: Host,
+  timers: Timers,
+  target: string,
+  activation?: string,
+): Promise<readonly WriteNote[]> {
+  return new Promise((resolve) => {
+    const cancel = timers.after(LOOK_MS, () => resolve([]));
+    void look(host, target, activation)
+      .then(resolve, () => resolve([]))
+      .finally(cancel);
+  });
+}
+
+/** The same for a Compose project; `null` for any other service. */
+export async function projectWriteNotes(
+  { store, machine }: DaemonContext,
+  containers: LocalHost['containers'],
+  target: string,
+): Promise<readonly WriteNote[] | null> {
+  const project = containers.has(target) ? projectOf((await servedLast(store, target))?.plan.launch) : null;
+  if (project === null) return null;
+  const writes = await within(machine.timers, LOOK_MS, containers.writes(target));
+  return writes === 'late' ? [] : volumeNotes(target, writes, project.dockerfile !== undefined);
+}
+
+async function look({ workload, upkeep }: Host, target: string, activation?: string): Promise<WriteNote[]> {
+  const lines = activation === undefined ? [] : await workload.logTail(target, activation, LOG_LINES);
+  const write = refusedWrite(lines.toReversed().join('\n'));
+  const written = ((await upkeep.containerWrites?.(target)) ?? []).flatMap(({ container, isKept, places }) => {
+    const detail = `an earlier container of ${target} wrote ${places.join(', ')} outside its stores, and is kept`;
+    const remedy = `Save the files with podman (or docker) cp ${container}:${places[0]} . and then rm the container.`;
+    if (isKept) return { detail, remedy };
+    return places.map((place) => ({
+      detail: `${target} wrote ${place} outside its stores: no backup holds it, and the next start lacks it`,
+      remedy: howToKeep(place),
+    }));
+  });
+  const detail = `${target} could not write or open ${write?.path}, and a release is read-only`;
+  return write === null ? written : [{ detail, remedy: write.remedy }, ...written];
+}
+
+export async function writeChecks(all: readonly ReadTarget[], notesOf: NonNullable<ApiParts['writes']>) {
+  const notes = all.slice(0, DOCTOR_TARGETS).map(({ target, admitted }) => notesOf(target, admitted?.activation));
+  return (await Promise.all(notes)).flat().map((note) => ({ check: 'writes', verdict: 'note', ...note }) as const);
+}

@@ -1,0 +1,101 @@
+// How far a new service has come, and what keeps it from going live. All of it is read, so the page keeps nothing.
+import { outputIn } from '@idunn/client/words';
+import { type BindingDocument, isFromGit } from '@idunn/config';
+import { missingVariablesIn } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import type { ApiReply } from '../../access/api/serve.ts';
+import { readAddition } from '../../apps/new-service/addition.ts';
+import { correctableIn } from './settings.ts';
+
+export type FirstDeps = NonNullable<ApiParts['drafting']> & { readonly parts: ApiParts; readonly signal: AbortSignal };
+
+type Progress = ApiReply<'getFirstDeployment'>;
+
+/** The app was built, so a trial gets further than the deployment's own log. */
+const OF_A_START = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
+
+async function readStage({ context, parts }: FirstDeps, target: string) {
+  const reading = await context.fleet.readFor(target);
+  if (!reading.ok) return reading;
+  const bound = reading.value.fleet.bindings.get(target);
+  if (bound === undefined) return refused(refusal('target-not-bound', `There is no service ${target}.`));
+  // The running deployment is read first. If it ends meanwhile, the history has it.
+  const running = (await parts.engine.target(target))?.transaction?.id;
+  const addition = await readAddition(parts, target);
+  if (addition === null) {
+    const remedy = 'Open the service, and deploy it there.';
+    return refused(refusal('request-invalid', `${target} was not added in the page.`, { remedy }));
+  }
+  const { hasServed, transaction } = addition;
+  const idle = transaction === null ? 'waiting' : 'failed';
+  const stage: Progress['stage'] = hasServed ? 'deployed' : running === undefined ? idle : 'deploying';
+  return ok({ bound, stage, transaction: running ?? transaction });
+}
+
+/** The binding of a service that the page has added, and that has never been live. */
+export async function readCorrectable(deps: FirstDeps, target: string): Promise<Outcome<BindingDocument>> {
+  const read = await readStage(deps, target);
+  if (!read.ok) return read;
+  const { bound, stage } = read.value;
+  if (stage === 'deploying') return refused(refusal('deployment-under-way', `${target} is being deployed.`));
+  if (stage !== 'deployed') return ok(bound);
+  return refused(refusal('request-invalid', `${target} has been live.`, { remedy: 'Change it under Settings.' }));
+}
+
+export async function readProgress(deps: FirstDeps, target: string): Promise<Outcome<Progress>> {
+  const { parts, drivers, signal } = deps;
+  const read = await readStage(deps, target);
+  if (!read.ok) return read;
+  const { bound, stage, transaction } = read.value;
+  const { binding } = bound;
+  const standing: Progress = {
+    schema: 'idunn.first-deployment/v1',
+    target,
+    stage,
+    transaction,
+    trial: null,
+    settings: correctableIn(binding),
+    asked: [],
+    unusedVariables: [],
+    neededGrants: [],
+    commit: null,
+  };
+  if (stage === 'deployed' && binding.compose === undefined) return ok(standing);
+  if (stage === 'deploying') {
+    const { upkeep } = drivers.hosts.on(binding.node);
+    const reading = (await upkeep.attended(target).catch(() => [])).at(-1)?.reading;
+    return ok({ ...standing, ...(reading?.good === false && { notReady: reading.said }) });
+  }
+  const failure = transaction === null ? null : (await parts.engine.transaction(transaction))?.result?.refusal;
+  const named = failure ? missingVariablesIn(outputIn(failure).join('\n')) : [];
+  const asked = named.filter((name) => !Object.hasOwn(binding.environment, name));
+  if (binding.compose === undefined) {
+    const isNeeded = Boolean(await parts.whyUntried?.({ target, ref: null }, signal));
+    const isUseful = isFromGit(binding.source) && OF_A_START.test(failure?.code ?? '');
+    return ok({ ...standing, asked, trial: isNeeded ? 'needed' : isUseful ? 'useful' : null });
+  }
+  const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
+  // A deployment reports a file that Compose cannot read.
+  if (!survey.ok) return ok({ ...standing, asked });
+  const {
+    commit,
+    closedPorts = [],
+    unsetVariables,
+    unusedVariables = [],
+    neededGrants,
+    renamedVariables = {},
+  } = survey.value;
+  // The app's error has the container's name for a variable, which the compose file may fill from another.
+  const settable = named
+    .flatMap((name) => renamedVariables[name] ?? name)
+    .filter((name) => !Object.hasOwn(binding.environment, name));
+  return ok({
+    ...standing,
+    commit,
+    unusedVariables,
+    asked: [...new Set([...settable, ...unsetVariables.map(({ name }) => name)])],
+    neededGrants,
+    closedPorts,
+  });
+}

@@ -1,0 +1,43 @@
+// The settings that most often keep a first deployment from going live. Pure.
+import type { FirstDeploymentAnswer } from '@idunn/client';
+import { type Binding, type BindingDocument, withSetting } from '@idunn/config';
+import { quoted, tomlOrEmpty, valueAt, withRecipe } from '@idunn/init';
+import { machineReach } from '../../access/page/machine-reach.ts';
+
+type Correctable = FirstDeploymentAnswer['settings'];
+
+/** The page cannot change a committed recipe, or choose what an app that reaches the machine shows to visitors. */
+export function correctableIn(binding: Binding): Correctable {
+  const { compose, source, route } = binding;
+  if (route === undefined || machineReach({ binding }).length > 0) return {};
+  if (compose !== undefined) return { website: compose.website ?? 'app', health: compose.health ?? '' };
+  const recipe = tomlOrEmpty(source.fallback?.recipe ?? '');
+  const at = (...path: string[]): string => String((valueAt(recipe, path) as string | number | undefined) ?? '');
+  const isImage = source.image !== undefined;
+  const hasPath = isImage ? route.protocol === 'http' : at('health', 'path') !== '';
+  return {
+    ...(isImage && { containerPort: at('service', 'port') }),
+    ...(hasPath && { health: at('health', 'path') }),
+  };
+}
+
+/** The binding's text with those of the settings that it has, and that differ. */
+export function withCorrected({ binding, document }: BindingDocument, wanted: Correctable): string {
+  const now = correctableIn(binding);
+  let { text } = document;
+  for (const key of ['website', 'containerPort', 'health'] as const) {
+    const value = wanted[key];
+    if (value === undefined || now[key] === undefined || value === now[key]) continue;
+    if (binding.compose !== undefined) text = withSetting(text, 'compose', key, value === '' ? null : quoted(value));
+    else if (key === 'health') text = withRecipe(text, (recipe) => withHealthPath(recipe, value || '/'));
+    else text = withRecipe(text, (recipe) => withSetting(recipe, 'service', 'port', value || null));
+  }
+  return text;
+}
+
+/** A list of statuses was meant for the old path. */
+const withHealthPath = (recipe: string, path: string): string =>
+  Object.entries({ kind: '"http"', path: quoted(path), status: null }).reduce(
+    (text, [key, value]) => withSetting(text, 'health', key, value),
+    recipe,
+  );

@@ -1,0 +1,88 @@
+import { type EngineEvent, keyOf, onDuty, recordsOf, type TargetRecord } from '@idunn/authority';
+import { projectOf } from '@idunn/config';
+import { ok, StoreFault } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { checkCommand } from '../../access/api/ending-routes.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { readServicePlan } from '../../core/records.ts';
+import { fleetContainers } from '../../hosts/machines/containers.ts';
+import type { Notify } from '../../monitoring/notify/compose.ts';
+import { imageCheckMessage } from '../../monitoring/notify/message.ts';
+import type { IdleProject } from './check.ts';
+import { TagFollower, type TagFollowerDeps } from './follower.ts';
+import { keyOfTags, TAGS_KIND, tagsSchema } from './record.ts';
+
+const PULL_LIMIT_MS = 30 * 60_000;
+
+export interface FollowedTags extends Pick<TagFollower, 'statusOf' | 'stop'> {
+  start(): void;
+  hear(event: EngineEvent): void;
+}
+
+/** `api` is asked at each use, because the API shows the follower's status. */
+export async function followTags(
+  context: DaemonContext,
+  drivers: Drivers,
+  api: () => ApiParts,
+  notify: Pick<Notify, 'tellPeople'>,
+): Promise<FollowedTags> {
+  const { store, fleet, machine, log } = context;
+  const stopped = new AbortController();
+  const timeOf = (target: string): string | undefined => {
+    const binding = fleet.last.fleet.bindings.get(target)?.binding;
+    return binding?.preview_of === undefined ? binding?.compose?.follow_tags : undefined;
+  };
+  const deps: TagFollowerDeps = {
+    ...machine,
+    timeOf,
+    targets: () => [...fleet.last.fleet.bindings.keys()].filter((target) => timeOf(target) !== undefined),
+    idle: (target) => idleProject(context, api(), target),
+    newerImages(target, release) {
+      const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PULL_LIMIT_MS)]);
+      return fleetContainers(context, drivers.hosts, api().engine).newerImages(target, release, signal);
+    },
+    refusalOf: async (id) => (await api().engine.transaction(id))?.result?.refusal?.code,
+    isRunning: async (id) => (await api().engine.transaction(id))?.result === null,
+    async submit(command) {
+      const checked = await checkCommand(api(), command, ok('known'));
+      return checked.ok ? api().engine.submit(command) : checked;
+    },
+    async save(next) {
+      const { kind } = await store.commit({ mutations: [{ key: keyOfTags(next.target), expect: 'any', next }] });
+      if (kind !== 'committed') throw new StoreFault('store-write-failed', kind);
+    },
+    onFailure: (target, why) => notify.tellPeople(imageCheckMessage(fleet.last.fleet.id, target, why)),
+    onFault: (err) => log.warn({ err, part: 'follow-tags' }, 'the tags were not checked'),
+  };
+  const records = (await recordsOf(store, TAGS_KIND, null)).map(({ value }) => tagsSchema.parse(value));
+  const follower = new TagFollower(deps, records);
+  return {
+    statusOf: (target, liveIncarnation) => follower.statusOf(target, liveIncarnation),
+    start: () => void follower.look(),
+    hear({ event, target }) {
+      if (event === 'outcome' && timeOf(target) !== undefined) void follower.look();
+    },
+    stop() {
+      const stopping = follower.stop();
+      stopped.abort();
+      return stopping;
+    },
+  };
+}
+
+async function idleProject({ store }: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
+  // An update would wait for the end of a freeze, and then run at an hour that nobody chose.
+  if ((await api.engine.target(target))?.freezes.length !== 0) return null;
+  const held = await store.get(keyOf('target', target));
+  if (held === null) return null;
+  const record = held.value as unknown as TargetRecord;
+  const live = onDuty(record);
+  if (live === null || record.down !== undefined || record.queue.length > 0) return null;
+  const { incarnation, release, revision, imagesMark } = live;
+  const other = record.admissions?.find((one) => one.imagesMark !== imagesMark);
+  const project = other && projectOf((await readServicePlan(store, other.plan))?.launch);
+  const previous = other &&
+    project && { release: other.release, tags: project.services.flatMap(({ image }) => image ?? []) };
+  return { generation: held.generation, incarnation, release, revision, ...(previous && { previous }) };
+}

@@ -1,0 +1,188 @@
+import type { EngineApi, HomePort, StaticView, TargetView } from '@idunn/authority';
+import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
+import type { PlannedDependency } from '@idunn/config';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { bindProvider } from '@idunn/readiness';
+import type { ReleasePort } from '@idunn/release';
+import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
+import { admittedNodesOf, nodeAt, type PlannedNode, running } from './admitted.ts';
+import { declarations, resolveWith } from './graph.ts';
+
+const isServed = ({ directory, linked, served }: StaticView): boolean =>
+  linked.directory === directory && (served ?? linked).directory === directory;
+
+type Incarnation = TargetView['incarnations'][number];
+
+const isReady = ({ present, ready }: Incarnation): boolean => present?.fresh === true && ready !== null;
+
+type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
+
+export type DependenciesByRole = Partial<Record<Incarnation['role'], readonly DependencyStatus[]>>;
+
+const blockers = (dependencies: readonly DependencyStatus[]): readonly string[] =>
+  dependencies.filter((one) => !one.ready && one.kind !== 'optional').map((one) => one.provider ?? one.capability);
+
+/** Adds the dependencies to Expected, and to Ready the required providers that are not Ready themselves. */
+export function withDependencies(one: Incarnation, byRole: DependenciesByRole = {}) {
+  const needs = byRole[one.role] ?? [];
+  if (needs.length === 0) return one;
+  const dependencies = needs.map(({ kind, capability, schema, provider }) => ({ kind, capability, schema, provider }));
+  return { ...one, expected: { ...one.expected, dependencies }, blockedBy: blockers(needs) };
+}
+
+export interface GraphViews {
+  /** The graph of a target, of `profile:NAME` or of the fleet, with all dependencies. */
+  view(subject: string | null, signal: AbortSignal): Promise<Outcome<DeepReadonly<GraphAnswer>>>;
+  /** By target: the dependencies of its admitted release and of its candidate. */
+  dependencies(views: readonly TargetView[]): Promise<ReadonlyMap<string, DependenciesByRole>>;
+}
+
+const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
+  capabilities: [],
+  dependencies: [],
+  after: [],
+  before: [],
+  conflicts: [],
+};
+
+export function graphViews(
+  context: DaemonContext,
+  release: ReleasePort,
+  engine: EngineApi,
+  home?: HomePort,
+): GraphViews {
+  const { fleet, store } = context;
+  async function statusOf(need: PlannedDependency): Promise<DependencyStatus> {
+    const { kind, capability, schema, provider, address = null } = need;
+    const because = await (engine.whyNotReady?.(need) ?? 'it cannot be looked at');
+    return { kind, capability, schema, provider, address, ready: because === null, because };
+  }
+
+  /** The release that a transaction is deploying, which may be waiting for its dependencies. */
+  async function coming(transaction: string | undefined): Promise<PlannedNode | null> {
+    const state = transaction === undefined ? undefined : (await readRecord(store, 'transaction', transaction))?.state;
+    const plan = state && ('subject' in state && state.subject ? state.subject.plan : 'plan' in state && state.plan);
+    return typeof plan === 'string' ? nodeAt(store, plan) : null;
+  }
+
+  return {
+    async dependencies(views) {
+      const nodes = await admittedNodesOf(
+        store,
+        views.map(({ target }) => target),
+      );
+      const relevant = views.filter(
+        ({ target, transaction }) => transaction !== null || nodes.get(target)?.dependencies.length,
+      );
+      const found = relevant.map(async ({ target, transaction, incarnations }) => {
+        // Only a first release or a candidate is shown, so other transactions cost no reading.
+        const isShown = !nodes.has(target) || incarnations.some(({ role }) => role === 'candidate');
+        const [admitted, candidate] = await Promise.all(
+          [nodes.get(target), isShown ? await coming(transaction?.id) : null].map(
+            async (node) => node && Promise.all(node.dependencies.map(statusOf)),
+          ),
+        );
+        return [target, { ...(admitted && { admitted }), ...(candidate && { candidate }) }] as const;
+      });
+      return new Map(await Promise.all(found));
+    },
+
+    async view(subject, signal) {
+      const { fleet: now, targets: bound } = await fleet.read();
+      const { nodes: admitted, others, isDown } = await running(context, home, bound);
+      const all = [...new Set([...bound, ...admitted.keys()])].filter((target) => target !== OBSERVER_TARGET);
+      const roots = subject === null ? all : rootsOf(subject, now.profiles, all);
+      if ('code' in roots) return refused(roots);
+      const plain = all.filter((target) => now.bindings.get(target)?.binding.external_capability.length === 0);
+      const declare = declarations(
+        now,
+        release,
+        plain.map((target) => ({ target, ref: null })),
+        signal,
+      );
+
+      async function fromSource(target: string) {
+        const declared = await declare(target);
+        if (!declared.ok) return { ...NOTHING, refusal: declared.refusal };
+        const chosen = declared.value.dependencies.map(({ candidates, ...need }) => {
+          const provider = bindProvider(target, { ...need, candidates }, admitted);
+          return { ...need, provider: provider.ok ? provider.value : null, why: provider.ok ? null : provider.refusal };
+        });
+        const dependencies = [...chosen, ...(declared.value.external ?? [])];
+        return { ...declared.value, dependencies, refusal: chosen.find(({ why }) => why !== null)?.why ?? null };
+      }
+
+      const targets: Shown[] = [];
+      const reached = new Set(roots);
+      for (const target of reached) {
+        const view = await engine.target(target);
+        const next = await coming(view?.transaction?.id);
+        const known = next ?? admitted.get(target);
+        const node = known === undefined ? await fromSource(target) : { ...known, refusal: null };
+        const dependencies = await Promise.all(node.dependencies.map(statusOf));
+        for (const { provider } of dependencies) if (provider !== null) reached.add(provider);
+        const serving = view?.incarnations.filter(({ role }) => role === 'admitted') ?? [];
+        const live =
+          next === null ? dependencies : await Promise.all(admitted.get(target)?.dependencies.map(statusOf) ?? []);
+        const site = view?.static ?? null;
+        const { capabilities, after, before, conflicts } = node;
+        const there = others?.get(target);
+        targets.push({
+          target,
+          desired: view?.desired ?? 'down',
+          expected: serving[0]?.expected.revision ?? site?.revision ?? null,
+          ready: site === null ? serving.some(isReady) && blockers(live).length === 0 : isServed(site),
+          ...(there && {
+            desired: there.isDown ? 'down' : 'up',
+            expected: there.commit,
+            ready: there.whyNotReady === null && blockers(live).length === 0,
+          }),
+          phase: view?.transaction?.phase ?? null,
+          from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
+          capabilities,
+          dependencies,
+          after,
+          before,
+          conflicts,
+          refusal: node.refusal,
+          blockedBy: [
+            ...blockers(dependencies),
+            ...[...admitted.values()]
+              .filter((other) => conflicts.includes(other.target) || other.conflicts.includes(target))
+              .map((other) => other.target),
+          ],
+        });
+      }
+      const lacking = targets.filter(
+        ({ target, from }) => from === 'source' && subject !== null && roots.includes(target),
+      );
+      const order = await resolveWith(
+        declare,
+        lacking.map(({ target }) => target),
+        admitted,
+        isDown,
+      );
+      return ok({
+        schema: 'idunn.graph/v1',
+        fleet: now.id,
+        targets,
+        refusal: order.ok ? null : order.refusal,
+      });
+    },
+  };
+}
+
+function rootsOf(
+  subject: string,
+  profiles: Readonly<Record<string, readonly string[]>>,
+  all: readonly string[],
+): readonly string[] | Refusal {
+  const [, profile] = /^profile:(.*)$/.exec(subject) ?? [];
+  if (profile === undefined) {
+    return all.includes(subject) ? [subject] : refusal('target-unknown', `The fleet has no service ${subject}.`);
+  }
+  const known = Object.keys(profiles).join(', ') || 'none';
+  const unknown = refusal('profile-unknown', `The fleet has no profile ${profile}; it has: ${known}.`);
+  return (Object.hasOwn(profiles, profile) ? profiles[profile] : undefined) ?? unknown;
+}

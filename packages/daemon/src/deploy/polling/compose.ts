@@ -1,0 +1,46 @@
+import { ok } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { checkCommand } from '../../access/api/ending-routes.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { whyNotAlone } from '../batches/routes.ts';
+import { type PollDeps, pollOnce } from './poll-once.ts';
+import { Poller } from './poller.ts';
+
+/** `api` is asked at each use, because the API shows the poller's status. */
+export function composePolling(
+  { store, fleet, machine, log }: DaemonContext,
+  drivers: Drivers,
+  api: () => ApiParts,
+  retryOf: NonNullable<PollDeps['retryOf']>,
+): Poller {
+  const { clock, timers, ids } = machine;
+  const deps: PollDeps = {
+    store,
+    ids,
+    clock,
+    retryOf,
+    head: (binding, signal) => drivers.release.head(binding, signal),
+    async submit(command, signal) {
+      const checked = await checkCommand(api(), command, ok('known'));
+      if (!checked.ok) return checked;
+      return (await whyNotAlone(api(), command, signal)) ?? api().engine.submit(command);
+    },
+  };
+  return new Poller({
+    clock,
+    timers,
+    known: (target) => fleet.last.fleet.bindings.get(target)?.binding,
+    async read(target) {
+      const reading = await fleet.readFor(target);
+      return reading.ok ? ok(reading.value.fleet.bindings.get(target)?.binding ?? null) : reading;
+    },
+    async poll(binding, signal) {
+      const wasAsleep = api().sleep.isAsleep(binding.target);
+      const polled = await pollOnce(deps, binding, signal);
+      // The wake has changed the record that the command expected. By the next poll the service may sleep again.
+      return wasAsleep && polled.ok && polled.value === 'busy' ? pollOnce(deps, binding, signal) : polled;
+    },
+    log: (target, text) => log.warn({ part: 'polling', target }, text),
+  });
+}

@@ -1,0 +1,87 @@
+import { type Admission, currentVersion } from '@idunn/authority';
+import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/config';
+import type { Digest, Refusal } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { runsAlike } from '../../access/api/restart.ts';
+import { readTargets } from '../../access/api/status.ts';
+import { listVariables } from '../../apps/variables/settings.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
+import type { DataStep } from './obstacles.ts';
+import type { ServedVersion, Watch } from './record.ts';
+import type { Watched } from './watched.ts';
+
+type PlannedRelease = { readonly plan: Plan; readonly release: Digest } | null;
+
+/** The live release and an older one. Each is `null` if it is no longer retained. */
+export async function plansOf(
+  store: DaemonContext['store'],
+  target: string,
+  old: string,
+): Promise<Record<'live' | 'old', PlannedRelease>> {
+  const admissions = (await readRecord(store, 'target', target))?.admissions ?? [];
+  async function planned(admission: Admission | undefined): Promise<PlannedRelease> {
+    const plan = admission && (await readServicePlan(store, admission.plan));
+    return plan ? { plan, release: admission.release } : null;
+  }
+  return { live: await planned(admissions[0]), old: await planned(admissions.find(({ release }) => release === old)) };
+}
+
+const isSameVersion = (one: Plan, other: Plan): boolean =>
+  one.source.commit === other.source.commit && (runsAlike(one, other) || differsOnlyInDomains(one, other));
+
+/** Returns the function that reads what a rollback from the watched version would meet. */
+export function wayBackReader(
+  { store, fleet }: DaemonContext,
+  api: ApiParts,
+  { target, versions }: Watch,
+): Watched['wayBack'] {
+  let checked: { readonly key: string; readonly refusal: Refusal | null } | undefined;
+
+  /** The check reads all files of the release, so it is repeated only after a change of the binding. */
+  async function refusalOf(release: string, bindingText: string, signal: AbortSignal): Promise<Refusal | null> {
+    const key = `${release} ${bindingText}`;
+    if (checked?.key === key) return checked.refusal;
+    // The rollback itself waits for a silent machine, and for data that it cannot read.
+    const planned = await api.rollbackPlan(target, release, signal).catch(() => null);
+    const refusal = planned?.ok === false && planned.refusal.code !== 'lease-row-unreadable' ? planned.refusal : null;
+    checked = { key, refusal };
+    return refusal;
+  }
+
+  async function deployedSince(good: ServedVersion): Promise<DataStep[]> {
+    const data = await readDataRecords(store, target);
+    const restoredMs = data?.target.restoredAt?.wallMs ?? 0;
+    const hasOtherData =
+      restoredMs > good.sinceMs && data?.dataVersion?.version.restore?.revision !== codeVersionOf(good);
+    const later = versions.filter(({ sinceMs }) => sinceMs > good.sinceMs).toReversed();
+    const steps = later.map(async ({ transaction, sinceMs }): Promise<DataStep> => {
+      const { kind, migration } = (await api.engine.transaction(transaction)) ?? {};
+      const isBeforeRestore = sinceMs < restoredMs;
+      // A backup of another commit's restored data is no way back to the good version.
+      const step = migration && hasOtherData && !isBeforeRestore ? { ...migration, backup: null } : migration;
+      // A rollback runs no migration, and its findings are about the version that it replaced.
+      return { ...(kind !== 'rollback' && step && { migration: step }), isBeforeRestore };
+    });
+    return Promise.all(steps);
+  }
+
+  return async (good, signal) => {
+    const { binding, document } = fleet.last.fleet.bindings.get(target) ?? {};
+    const { live, old } = await plansOf(store, target, good.release);
+    const variables = binding && old ? listVariables(binding, old.plan, new Set()) : [];
+    const data = await readDataRecords(store, target);
+    return {
+      isAllowed: binding?.watch?.roll_back === true,
+      isFrozen: (await readTargets(api, [target]))[0]?.freezes.length !== 0,
+      hasState: live?.plan.state !== null,
+      isSameVersion: live !== null && old !== null && isSameVersion(live.plan, old.plan),
+      lacksMigrations: data !== null && currentVersion(data).lacks.includes(codeVersionOf(good)),
+      refusal: await refusalOf(good.release, document?.text ?? '', signal),
+      // Idunn adds PATH for the languages that it installs.
+      unset: variables.filter(({ name, setting }) => setting === null && name !== 'PATH').map(({ name }) => name),
+      ref: old === null ? good.revision : pinnedRef(old.plan),
+      deployed: await deployedSince(good),
+    };
+  };
+}

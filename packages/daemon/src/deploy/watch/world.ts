@@ -1,0 +1,97 @@
+import { keyOf, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
+import { explicitWaits } from '@idunn/config';
+import { messageOf, ok, risingId } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import { checkCommand } from '../../access/api/ending-routes.ts';
+import { readTargets } from '../../access/api/status.ts';
+import { keepBackAdvice, rolledBackVariables } from '../../apps/variables/rolled-back.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import { readRecord } from '../../core/records.ts';
+import { admittedDossier } from '../verify/dossier.ts';
+import type { OldVersionTrial } from './obstacles.ts';
+import { failingInOldVersion, type OldVersion, tryOldVersion } from './old-version.ts';
+import type { ServedVersion, Watch } from './record.ts';
+import { isStillLive } from './still-live.ts';
+import type { Watched } from './watched.ts';
+import { plansOf, wayBackReader } from './way-back.ts';
+
+/** The most requests from before the switch that a watch reads. */
+const BEFORE_LINES = 20_000;
+
+/** Connects one watch to the records, the engine and the target's machine. */
+export function worldOf(
+  context: DaemonContext,
+  { hosts }: Drivers,
+  api: ApiParts,
+  watch: Watch,
+): Omit<Watched, 'keep' | 'suspect'> {
+  const { store, fleet, machine } = context;
+  const { target, shown } = watch;
+  const { engine } = api;
+  const status = async () => (await readTargets(api, [target]))[0];
+  async function storeDown(): Promise<string | null> {
+    const plan = (await admittedDossier(store, target))?.plan;
+    if (!plan?.state) return null;
+    const rows = await hosts.on(plan.machine).lease.read(plan.state);
+    return rows.kind === 'unknown' ? rows.because : null;
+  }
+  async function oldVersion({ release }: ServedVersion): Promise<OldVersion | null> {
+    const bound = fleet.last.fleet.bindings.get(target);
+    const { live, old } = await plansOf(store, target, release);
+    if (!live || !old || !bound) return null;
+    const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
+    return {
+      deps: { ...api.routes, host: hosts.on(live.plan.machine), settings, explicit, clock: machine.clock },
+      builds: { candidate: { ...old, migrations: [] }, live: { ...live, migrations: [] } },
+    };
+  }
+  const trials = new Map<string, Promise<OldVersionTrial>>();
+  return {
+    clock: machine.clock,
+    timers: machine.timers,
+    accessLog: (since, signal) => api.routes.accessLog(target, { since, lines: BEFORE_LINES, follow: true }, signal),
+    async circumstances() {
+      const open = engine
+        .incidents()
+        .filter(({ subject, calmSince }) => !calmSince && [target, WHOLE_FLEET].includes(subject));
+      const down = await storeDown().catch(messageOf);
+      // The status comes first, so that a restore which ends in between shows in the record.
+      const now = await status();
+      const restoredMs = (await readRecord(store, 'target', target))?.restoredAt?.wallMs ?? 0;
+      const hadRestore = now?.transaction?.kind === 'restore' || restoredMs > Date.parse(shown.since);
+      return { ...now, incidents: open.map(({ code }) => code), storeDown: down, hadRestore };
+    },
+    wayBack: wayBackReader(context, api, watch),
+    tryOldVersion(good, broken, signal) {
+      const trial =
+        trials.get(good.release) ??
+        oldVersion(good)
+          .then((old) => tryOldVersion(old, broken, signal))
+          .catch((fault: unknown): OldVersionTrial => ({ kind: 'not-tried', because: messageOf(fault) }));
+      trials.set(good.release, trial);
+      return trial;
+    },
+    // A machine that does not answer excuses no page.
+    askOldVersion: async (good, requests, signal) =>
+      failingInOldVersion(await oldVersion(good), requests, signal).catch(() => []),
+    async variableAdvice() {
+      const undone = await rolledBackVariables(context, target);
+      return undone && keepBackAdvice(target, undone);
+    },
+    async submit(command) {
+      const held = await store.get(keyOf('target', target));
+      const record = held?.value as unknown as TargetRecord | undefined;
+      const isRepeat = (await readRecord(store, 'operation', command.operationId)) !== null;
+      // An operator's command comes first. If it deploys or stops the service, this watch is withdrawn.
+      const isFree = record?.queue.length === 0 && (await isStillLive(store, record, shown.transaction));
+      if (!isRepeat && (!isFree || record.admitted === null)) return 'later';
+      const checked = await checkCommand(api, command, ok('known'));
+      if (!checked.ok) return checked.refusal.code === 'fleet-ending' ? 'later' : checked;
+      const taken = await engine.submit({ ...command, ifGeneration: held?.generation ?? 0 });
+      return !taken.ok && taken.refusal.code === 'intake-uncertain' ? 'later' : taken;
+    },
+    transaction: (id) => engine.transaction(id),
+    freshId: () => risingId(machine.ids, machine.clock, 'op'),
+  };
+}

@@ -1,0 +1,60 @@
+import type { EngineApi } from '@idunn/authority';
+import type { Host, LocalHost } from '@idunn/host';
+import { type Outcome, ok, refused, within } from '@idunn/kernel';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Hosts } from './hosts.ts';
+import { asRefused, notAttached } from './refusals.ts';
+
+/** Pings take longer to find that a link is cut, and a status must not wait for them. */
+const ROUND_TRIP_MS = 3_000;
+
+/** The containers of every Compose project, each read on its own machine. */
+export function fleetContainers(
+  { fleet, machine }: DaemonContext,
+  hosts: Hosts,
+  engine: Pick<EngineApi, 'machineOf'>,
+): LocalHost['containers'] {
+  async function read<T>(
+    target: string,
+    call: (containers: NonNullable<Host['containers']>) => Promise<T>,
+  ): Promise<Outcome<T>> {
+    const name = engine.machineOf(target);
+    const { containers, link } = hosts.on(name);
+    try {
+      const isLate = link !== undefined && (await within(machine.timers, ROUND_TRIP_MS, link.roundTrip())) === 'late';
+      return isLate || containers === undefined ? refused(notAttached(name)) : ok(await call(containers));
+    } catch (fault) {
+      return asRefused(fault);
+    }
+  }
+
+  return {
+    has(target) {
+      const host = hosts.on(engine.machineOf(target));
+      if (host === hosts.local) return hosts.local.containers.has(target);
+      // A silent machine has a status and an incident of its own.
+      if (host.containers === undefined || host.link?.standing().kind !== 'attached') return false;
+      // A project keeps running while its binding has a fault.
+      const bound = fleet.last.fleet.bindings.get(target);
+      return bound === undefined || bound.binding.compose !== undefined;
+    },
+    async status(target, { plan, ...rest }) {
+      const request = { ...rest, plan: plan && { launch: plan.launch, state: plan.state } };
+      const found = await read(target, (containers) => containers.status(target, request));
+      const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
+      return found.ok ? found.value : { containers: [], unknownBecause: found.refusal.reason, unprotected };
+    },
+    newerImages: (target, ...rest) =>
+      read(target, (containers) => containers.newerImages(target, ...rest)).then((found) =>
+        found.ok ? found.value : found,
+      ),
+    database: (target, ...rest) =>
+      read(target, (containers) => containers.database(target, ...rest)).then((found) =>
+        found.ok ? found.value : found,
+      ),
+    usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
+    writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
+  };
+}
+
+const orNone = <T>(found: Outcome<T[]>): T[] => (found.ok ? found.value : []);

@@ -1,0 +1,68 @@
+import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
+import { explicitWaits } from '@idunn/config';
+import type { Host } from '@idunn/host';
+import { routeParts } from '../../apps/routes/compose.ts';
+import type { DaemonContext } from '../../core/context.ts';
+import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
+import { withBackupSettings } from '../../data/backups/engine-ports.ts';
+import { BackupKeeper } from '../../data/backups/manager.ts';
+import type { Replays } from '../../deploy/replay/replays.ts';
+
+/** Which ports the engine gets for which machine. */
+export function machinePorts(
+  context: DaemonContext,
+  drivers: Drivers,
+  local: MachinePorts,
+): Pick<FleetPorts, 'on' | 'machineOf' | 'otherMachines'> {
+  const { machine, machines, fleet, log } = context;
+  const { hosts } = drivers;
+  const keeper = new BackupKeeper(context, drivers);
+  const made = new Map<Host, MachinePorts>();
+  async function replaysOn(host: Host): Promise<Replays> {
+    const { Replays } = await import('../../deploy/replay/replays.ts');
+    return new Replays({
+      of(target) {
+        const bound = fleet.last.fleet.bindings.get(target);
+        if (bound === undefined) return null;
+        const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
+        return { ...routeParts(context, drivers), host, settings, explicit, clock: machine.clock };
+      },
+      hidden: () => hiddenFromSteps(fleet.last.fleet),
+    });
+  }
+  function replayPorts(host: Host): PropertyDescriptorMap {
+    let loaded: Promise<Replays> | undefined;
+    const replays = (): Promise<Replays> => (loaded ??= replaysOn(host));
+    const replay: ReplayPort = async (...order) => (await replays()).replay(...order);
+    const rehearse: RehearseWithReplay = async (...order) => (await replays()).rehearse(...order);
+    return {
+      replay: { value: replay, configurable: true },
+      // The calls to an agent have no place for the requests.
+      ...(host === hosts.local && { rehearseWithReplay: { value: rehearse, configurable: true } }),
+    };
+  }
+  // A spread would fix the optional ports, which change when the agent reconnects.
+  const portsOf = (host: Host): MachinePorts =>
+    Object.create(host === hosts.local ? local : host, {
+      // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.
+      removal: { value: local.removal, configurable: true },
+      ...replayPorts(host),
+      ...withBackupSettings(host, keeper, (error) => log.warn({ part: 'backups' }, String(error)), drivers.moves),
+    });
+  return {
+    on(name) {
+      const host = hosts.on(name);
+      const ports = made.get(host) ?? portsOf(host);
+      made.set(host, ports);
+      return ports;
+    },
+    machineOf(target) {
+      const node = fleet.last.fleet.bindings.get(target)?.binding.node;
+      return node === undefined || (machines.entry(node) ?? hosts.clusters.at(node)) === null ? machine.name : node;
+    },
+    otherMachines: () => [
+      ...machines.entries().flatMap(({ name, removed }) => (removed === null ? [name] : [])),
+      ...hosts.clusters.names(),
+    ],
+  };
+}

@@ -1,0 +1,19 @@
+import type { EngineApi } from '@idunn/authority';
+import type { DaemonContext } from '../../core/context.ts';
+import type { Drivers } from '../../core/drivers.ts';
+import type { MoveStep, ServiceMoveRecord } from './record.ts';
+
+export interface ServiceMoveDeps {
+  readonly context: DaemonContext;
+  readonly drivers: Drivers;
+  readonly engine: EngineApi;
+}
+
+/** One step at work. */
+export interface MoveWork extends ServiceMoveDeps {
+  readonly move: ServiceMoveRecord;
+  readonly step: MoveStep;
+  /** Aborts when the daemon stops. */
+  readonly signal: AbortSignal;
+  readonly progress: (text: string | null) => void;
+}

@@ -1,0 +1,136 @@
+import { askedEntry, type Requester } from '@idunn/authority';
+import type { ServiceMove } from '@idunn/client';
+import { type Outcome, ok, pause, risingId } from '@idunn/kernel';
+import { readRecord } from '../../core/records.ts';
+import type { MoveParts } from './api.ts';
+import { fleetAfter } from './bindings.ts';
+import { givenUp } from './decide.ts';
+import type { ServiceMoveDeps } from './deps.ts';
+import { driveMove, type MovePorts } from './drive.ts';
+import { stillMoving } from './move-store.ts';
+import { whyNotMovable } from './obstacles.ts';
+import { isPreparing, isUnderWay, type ServiceMoveRecord } from './record.ts';
+import { machineNamed, surveyMove } from './survey.ts';
+import { moveView, shownName } from './view.ts';
+
+const RETRY_MS = 2_000;
+
+const OVERTAKEN = {
+  code: 'service-not-movable',
+  reason:
+    'Another version of Idunn has run commands on the app during its move, so the move’s backups may be outdated.',
+  remedy: 'idunn status shows where it is. Start it there, and move it again.',
+};
+
+/** Begins moves, and drives each to its end. */
+export class ServiceMoves implements MoveParts {
+  readonly #deps: ServiceMoveDeps;
+  readonly #stopped = new AbortController();
+  readonly #progress = new Map<string, string | null>();
+
+  constructor(deps: ServiceMoveDeps) {
+    this.#deps = deps;
+  }
+
+  /** Resumes the moves of an earlier daemon. */
+  start(): void {
+    for (const { service } of this.#deps.drivers.moves.records.all().filter(isUnderWay)) void this.#run(service);
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  latest(service: string): ServiceMove | null {
+    const move = this.#deps.drivers.moves.records.get(service);
+    return move === undefined ? null : moveView(move, this.#progress.get(service));
+  }
+
+  statusOf(target: string): ServiceMove | undefined {
+    const move = this.#deps.drivers.moves.of(target);
+    // A refusal may quote the app's log, which not every reader of the status may see.
+    return move && { ...moveView(move, this.#progress.get(move.service)), refusal: null };
+  }
+
+  begin(request: Parameters<MoveParts['begin']>[0], by: Requester): Promise<Outcome<ServiceMove>> {
+    const [deps, { service }] = [this.#deps, request];
+    return deps.drivers.moves.intake.take(service, async (): Promise<Outcome<ServiceMove>> => {
+      const to = machineNamed(deps, request.machine);
+      if (!to.ok) return to;
+      if (deps.drivers.moves.of(service)?.from === to.value && !request.dryRun)
+        await deps.drivers.moves.callOff(service, by.actor);
+      const running = deps.drivers.moves.of(service);
+      if (running?.from === to.value && isPreparing(running)) return ok({ ...moveView(running), state: 'unchanged' });
+      if (running !== undefined) return running.to === to.value ? ok(moveView(running)) : stillMoving(running.service);
+      const surveyed = await surveyMove(deps, { ...request, machine: to.value }, by);
+      if (!surveyed.ok) return surveyed;
+      const move = surveyed.value;
+      const obstacle = await whyNotMovable(deps, move);
+      if (obstacle !== null) return obstacle;
+      const view = { ...moveView(move), steps: [] };
+      if (move.from === move.to && !move.isRecovery)
+        return ok({ ...view, state: 'unchanged', visitors: [], notes: [] });
+      const fleet = await fleetAfter(deps.context.fleet.last.fleet, move.members, move.to);
+      if (!fleet.ok) return fleet;
+      if (request.dryRun) return ok({ ...view, state: 'planned' });
+      await deps.drivers.moves.records.update(service, () => move);
+      void this.#run(service);
+      return ok(moveView(move));
+    });
+  }
+
+  async #run(service: string): Promise<void> {
+    const { context, drivers, engine } = this.#deps;
+    const run = new AbortController();
+    drivers.moves.runs.set(service, run);
+    const signal = AbortSignal.any([this.#stopped.signal, run.signal]);
+    while (!signal.aborted) {
+      const move = drivers.moves.of(service);
+      if (move === undefined) return;
+      // No record names the new builds before their start, or the old ones after it. The way back needs those.
+      const drive = () => engine.withUnrecordedBuild(service, () => this.#drive(move, this.#ports(signal)), move.from);
+      try {
+        return await engine.withUnrecordedBuild(service, drive, move.to);
+      } catch (err) {
+        if (!signal.aborted) context.log.warn({ part: 'move', target: service, err }, 'a step will be repeated');
+        await pause(context.machine.timers, RETRY_MS, signal);
+      }
+    }
+  }
+
+  async #drive(move: ServiceMoveRecord, ports: MovePorts): Promise<void> {
+    const { store, machine } = this.#deps.context;
+    // After `upgrade --back`, an older daemon accepts commands without knowing of the move.
+    const desired = await Promise.all(move.members.map(({ target }) => readRecord(store, 'desired', target)));
+    const isOvertaken = desired.some((one) => one?.desired === 'up' && !move.operations.includes(one.operation));
+    const { state } = await (isOvertaken ? ports.save(givenUp(move, OVERTAKEN)) : driveMove(move, ports));
+    const body = { from: shownName(move.from), to: shownName(move.to), state };
+    const kind = state === 'moved' ? 'move.done' : 'move.failed';
+    const entry = { kind, subject: move.service, atMs: machine.clock.wallMs(), body };
+    await store.commit({ mutations: [], history: [askedEntry(move.by, entry)] });
+  }
+
+  #ports(signal: AbortSignal): MovePorts {
+    const { ids, clock } = this.#deps.context.machine;
+    return {
+      save: (move) => this.#save(move, signal),
+      perform: async (move, step, operationId) => {
+        const progress = (text: string | null): void => void this.#progress.set(move.service, text);
+        const { performStep } = await import('./perform.ts');
+        return performStep({ ...this.#deps, move, step, signal, progress }, operationId);
+      },
+      newOperationId: () => risingId(ids, clock, 'op'),
+      now: () => new Date(clock.wallMs()).toISOString(),
+    };
+  }
+
+  #save(move: ServiceMoveRecord, signal: AbortSignal): Promise<ServiceMoveRecord> {
+    return this.#deps.drivers.moves.records.update(move.service, (stored) => {
+      // A step that the daemon's own stop has broken off did not fail.
+      signal.throwIfAborted();
+      if (stored === undefined || !isUnderWay(stored)) throw new Error('the move was called off');
+      this.#progress.delete(move.service);
+      return move;
+    });
+  }
+}

@@ -1,0 +1,42 @@
+// What the operator must know before a move.
+import { type AnyPlan, isStaticPlan } from '@idunn/config';
+import { recordFor } from '../../apps/domains/dns.ts';
+import type { MoveMember, ServiceMoveRecord } from './record.ts';
+import { shownName } from './view.ts';
+
+/** `addresses` are those of the new machine. */
+export function visitorNotes(
+  move: Pick<ServiceMoveRecord, 'service' | 'to' | 'isRecovery'>,
+  plans: readonly AnyPlan[],
+  addresses: readonly string[],
+): string[] {
+  const to = shownName(move.to);
+  const record = recordFor(addresses, undefined, `the public address of ${to}`);
+  return plans.flatMap(({ target, route }) => {
+    if (route === null) return [];
+    const { names, listen, tls } = route;
+    if (names.length === 0)
+      return target === move.service
+        ? `Send its clients to ${to}, where it listens on ${listen.host}:${listen.port}.`
+        : [];
+    const certificate = tls?.acme === true && !move.isRecovery ? ' The certificate moves with it.' : '';
+    return `In DNS, replace the records of ${names.join(' and ')} with ${record}.${certificate}`;
+  });
+}
+
+export function leftBehind(machine: string, plans: readonly AnyPlan[]): string[] {
+  const from = shownName(machine);
+  const states = plans.flatMap((plan) => (isStaticPlan(plan) ? [] : (plan.state ?? [])));
+  if (states.length === 0) return [];
+  const roots = states.map(({ root }) => root).join(', ');
+  const outside = states.flatMap(({ project }) => project?.unprotected ?? []);
+  return [
+    `${from} keeps the earlier backups, and an unused copy of the data in ${roots}.`,
+    ...(outside.length === 0 ? [] : [`These are in no backup, and do NOT move: ${outside.join(', ')}.`]),
+  ];
+}
+
+export const scheduleNotes = (members: readonly MoveMember[]): string[] =>
+  members.flatMap(({ target, schedule }) =>
+    schedule ? `The binding of ${target} gets the schedule of [offsite], so that its backups go on.` : [],
+  );

@@ -1,0 +1,119 @@
+// The steps of a move that run while the app still serves (I7).
+
+import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/config';
+import { manifestAt } from '@idunn/host';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type BackupManifest, pulledImages } from '@idunn/stores';
+import { makeStateDirectories, makeUsers } from '../../apps/new-service/add.ts';
+import { BackupKeeper } from '../../data/backups/manager.ts';
+import { MACHINE } from '../machine.ts';
+import { asRefused, notAttached } from '../machines/refusals.ts';
+import { fleetAfter } from './bindings.ts';
+import type { MoveStepSuccess } from './decide.ts';
+import type { MoveWork } from './deps.ts';
+import { whyFrozen } from './obstacles.ts';
+import { memberOf } from './record.ts';
+
+/** Installs a member's languages and builds it. Its deployment later makes the same plan, and finds that release. */
+export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const { context, drivers, engine, move, step, signal } = work;
+  const { target, machine } = step;
+  const fleet = await fleetAfter((await context.fleet.read()).fleet, move.members, machine);
+  if (!fleet.ok) return fleet;
+  const binding = fleet.value.bindings.get(target)?.binding;
+  const prepared = binding && machine === MACHINE ? await prepareOwnMachine(work, binding) : ok(null);
+  if (!prepared.ok) return prepared;
+  const choices = binding?.compose ? await imagesOfProject(work) : ok({});
+  if (!choices.ok) return choices;
+  const onInstall = (): void => work.progress('installing its programs');
+  const planned = await drivers.release.planAny(
+    { target, fleet: fleet.value, choices: choices.value, onInstall },
+    signal,
+  );
+  if (!planned.ok) return planned;
+  const { plan } = planned.value;
+  const incomplete = awaitsCarriedBuild(plan) ? null : whyIncomplete(plan);
+  if (incomplete !== null) return refused(incomplete);
+  work.progress(null);
+  // Every reader of the status sees a move's progress, so the build's output is left out. A failure quotes it.
+  const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, () => {});
+  const permitted = sealed.ok ? engine.releases.permit(sealed.value.build) : sealed;
+  if (!permitted.ok) return permitted;
+  const names = plan.route?.tls?.acme === true && !move.isRecovery ? plan.route.names : [];
+  return copyCertificates(work, names).catch(asRefused);
+}
+
+/** A service that has only run on agents has no user, data directory or signer here. */
+async function prepareOwnMachine(
+  { context }: MoveWork,
+  { target, workload, state }: Binding,
+): Promise<Outcome<unknown>> {
+  if (context.machine.user.uid === 0) await makeUsers([workload.user ?? [], workload.alternate_user ?? []].flat());
+  await makeStateDirectories(state === undefined ? [] : [state.root]);
+  return context.keyring.admit(target);
+}
+
+/** A restored project runs the images that its backup names, wherever their tags point by now. */
+async function imagesOfProject({
+  context,
+  drivers,
+  engine,
+  move,
+  step,
+  signal,
+}: MoveWork): Promise<Outcome<BuildChoices>> {
+  const { target } = step;
+  const choicesOf = (manifest: BackupManifest): Outcome<BuildChoices> => {
+    const { images } = pulledImages(manifest);
+    return ok(images ? { restored: { version: manifest.revision, images } } : {});
+  };
+  const given = memberOf(move, target).backups[MACHINE];
+  if (given !== undefined) return choicesOf(await manifestAt(given));
+  const keeper = new BackupKeeper(context, drivers, engine);
+  const live = await keeper.servedPlan(target);
+  if (!live?.state) return ok({});
+  const listed = await keeper.listTaken(target, keeper.settingsOf(target));
+  if (!listed.ok) return listed;
+  const known = listed.value.backups.find(
+    ({ manifest }) => manifest.revision === codeVersionOfPlan(live) && pulledImages(manifest).images !== undefined,
+  );
+  const backup = known ? ok(known) : await keeper.take({ target, kind: 'manual', by: move.by }, signal);
+  return backup.ok ? choicesOf(backup.value.manifest) : backup;
+}
+
+/** The new machine could order its own only once DNS names it. */
+async function copyCertificates(
+  { context, drivers, move }: MoveWork,
+  names: readonly string[],
+): Promise<Outcome<object>> {
+  const [source, destination] = [move.from, move.to].map((machine) => drivers.hosts.on(machine).certificates);
+  const recipient = context.machines.entry(move.to)?.publicKey ?? context.authority.record.publicKey;
+  for (const name of names) {
+    if (source === undefined || destination === undefined) return refused(notAttached(source ? move.to : move.from));
+    if (source.send === undefined) return tooOld(move.from);
+    if (destination.receive === undefined) return tooOld(move.to);
+    const box = await source.send(name, recipient);
+    if (box !== null) await destination.receive(name, box);
+  }
+  return ok({});
+}
+
+const tooOld = (machine: string): Outcome<never> =>
+  refused(refusal('agent-too-old', `The agent of ${machine} is too old for a move.`));
+
+/** The last look before the app stops. A build may have taken long. */
+export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
+  const { context, drivers, move } = work;
+  const keeper = new BackupKeeper(context, drivers);
+  for (const machine of move.isRecovery ? [move.to] : [move.from, move.to]) {
+    const { link, backups } = drivers.hosts.on(machine);
+    await link?.roundTrip();
+    for (const { target } of move.members.filter(({ hasData }) => hasData)) {
+      // The way back sends data to the old machine.
+      if (backups?.write === undefined) return tooOld(machine);
+      const listed = await backups.list(keeper.settingsOf(target).location);
+      if (!listed.ok) return listed;
+    }
+  }
+  return (await whyFrozen(work, move.members)) ?? ok({});
+}

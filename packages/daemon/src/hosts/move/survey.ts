@@ -1,0 +1,133 @@
+// Turns a request into the first record of a move. It changes nothing.
+import { flipsOf, lastServed, type Requester } from '@idunn/authority';
+import type { ServiceMoveRequest } from '@idunn/client';
+import { type AnyPlan, type BindingDocument, commitOfVersion, isStaticPlan, pinnedRef } from '@idunn/config';
+import { manifestAt } from '@idunn/host';
+import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { listRecords, readRecord } from '../../core/records.ts';
+import { MACHINE } from '../machine.ts';
+import { scheduleToKeep } from './bindings.ts';
+import { findsItsDatabase } from './database.ts';
+import { partsLeftDown, stepsOf } from './decide.ts';
+import type { ServiceMoveDeps } from './deps.ts';
+import { leftBehind, scheduleNotes, visitorNotes } from './notes.ts';
+import { notMovable } from './obstacles.ts';
+import type { MoveMember, ServiceMoveRecord } from './record.ts';
+import { shownName } from './view.ts';
+
+type Surveyed = Readonly<{ member: MoveMember; plan: AnyPlan | null }>;
+
+/** The name that bindings and records have for a machine. */
+export function machineNamed({ context }: ServiceMoveDeps, name: string): Outcome<string> {
+  const agents = context.machines.entries().flatMap((one) => (one.removed === null ? one.name : []));
+  if (agents.includes(name)) return ok(name);
+  if (name === MACHINE || name === shownName(MACHINE)) return ok(MACHINE);
+  const reason = `The fleet has no machine ${name}. It has ${[shownName(MACHINE), ...agents].join(', ')}.`;
+  const forFailover = context.fleet.last.fleet.region
+    ? ` For failover, run idunn region join root@${name} instead.`
+    : '';
+  const remedy = `To add it, run idunn machine add root@${name}.${forFailover}`;
+  return refused(refusal('machine-name-unknown', reason, { remedy }));
+}
+
+export async function surveyMove(
+  deps: ServiceMoveDeps,
+  { service, machine: to, backups }: ServiceMoveRequest & Readonly<{ service: string }>,
+  by: Requester,
+): Promise<Outcome<ServiceMoveRecord>> {
+  const { context, engine, drivers } = deps;
+  await context.fleet.read();
+  const reading = await context.fleet.readFor(service);
+  if (!reading.ok) return reading;
+  const { bindings, parts } = reading.value.fleet;
+  const app = bindings.get(service)?.binding.part_of;
+  if (app !== undefined && parts?.has(app) === true)
+    return notMovable(`${service} is a part of ${app}, and moves with it.`, `Run idunn move ${app} ${shownName(to)}.`);
+  const surveyed: Surveyed[] = [];
+  for (const target of [...(parts?.get(service) ?? []).map((part) => part.target), service]) {
+    const bound = bindings.get(target);
+    if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${target}.`));
+    const one = await surveyMember(deps, bound, backups);
+    if (!one.ok) return one;
+    surveyed.push(one.value);
+  }
+  const ordered = providersFirst(surveyed);
+  const records = await listRecords(context.store, 'target', null);
+  const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
+  const members = ordered.map(
+    (one): MoveMember => ({
+      ...one,
+      ...scheduleToKeep(reading.value.fleet, one.target),
+      ...(down.includes(one.target) && { staysDown: true as const }),
+    }),
+  );
+  const desired = await Promise.all(members.map(({ target }) => readRecord(context.store, 'desired', target)));
+  const course = { service, from: engine.machineOf(service), to, members, isRecovery: backups !== undefined };
+  const plans = surveyed.flatMap(({ plan }) => plan ?? []);
+  const addresses =
+    (await drivers.hosts
+      .on(to)
+      .certificates?.addresses()
+      .catch(() => [])) ?? [];
+  return ok({
+    schema: 'idunn.service-move-record/v1',
+    ...course,
+    by: { reason: `the move to ${shownName(to)}`, ...by },
+    since: new Date(context.machine.clock.wallMs()).toISOString(),
+    state: 'moving',
+    steps: stepsOf(course),
+    position: 0,
+    operationId: null,
+    operations: desired.flatMap((one) => one?.operation ?? []),
+    takenAt: null,
+    visitors: visitorNotes(course, plans, addresses),
+    notes: course.isRecovery ? [] : [...leftBehind(course.from, plans), ...scheduleNotes(members)],
+    failures: [],
+  });
+}
+
+async function surveyMember(
+  { context, drivers }: ServiceMoveDeps,
+  { binding, document }: BindingDocument,
+  backups: ServiceMoveRequest['backups'],
+): Promise<Outcome<Surveyed>> {
+  const [{ store }, { target }] = [context, binding];
+  const backup = backups?.[target];
+  const keepsDatabase = await findsItsDatabase(context, binding, backups !== undefined);
+  if (!keepsDatabase.ok) return keepsDatabase;
+  // The engine has forgotten the live release if an earlier attempt got as far as the restore.
+  const earlier = drivers.moves.records.get(binding.part_of ?? target)?.members.find((one) => one.target === target);
+  const record = await readRecord(store, 'target', target);
+  const served = record && (lastServed(record) ?? flipsOf(record)[0] ?? earlier?.live);
+  const plan = (served && (await readRecord(store, 'plan', served.plan))?.plan) ?? null;
+  const member: MoveMember = {
+    target,
+    bindingFile: document.file,
+    isServer: binding.source.server !== undefined,
+    hasData: plan === null ? binding.state !== undefined : !isStaticPlan(plan) && plan.state !== null,
+    keepsDatabase: keepsDatabase.value,
+    departure: null,
+    ref: plan && pinnedRef(plan),
+    live: served ? { plan: served.plan, release: served.release } : null,
+    backups: backup === undefined ? {} : { [MACHINE]: backup },
+  };
+  if (backup === undefined || member.isServer || plan !== null) return ok({ member, plan });
+  try {
+    const commit = commitOfVersion((await manifestAt(backup)).revision);
+    return ok({ member: { ...member, ref: commit }, plan });
+  } catch (error) {
+    return refused(refusal('backup-unreadable', `${backup} cannot be read: ${messageOf(error)}.`));
+  }
+}
+
+function providersFirst(surveyed: readonly Surveyed[]): MoveMember[] {
+  const seen = new Set<Surveyed>();
+  function withProviders(one: Surveyed): MoveMember[] {
+    if (seen.has(one)) return [];
+    seen.add(one);
+    const needs = one.plan === null || isStaticPlan(one.plan) ? [] : (one.plan.graph?.dependencies ?? []);
+    const providers = needs.flatMap(({ kind, provider }) => (kind === 'optional' ? [] : [provider]));
+    return [...surveyed.filter(({ member }) => providers.includes(member.target)).flatMap(withProviders), one.member];
+  }
+  return [...surveyed.filter(({ member }) => member.isServer), ...surveyed].flatMap(withProviders);
+}

@@ -1,0 +1,253 @@
+import { join } from 'node:path';
+import { WHOLE_FLEET } from '@idunn/authority';
+import type { DeepReadonly, RegionAnswer } from '@idunn/client';
+import type { Plan, RegionSettings } from '@idunn/config';
+import { memberSocket } from '@idunn/drivers';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { createRegion, type Region, type RegionView } from '@idunn/region';
+import { createCopies, type ServiceStores } from '@idunn/replication/copies';
+import { createFileCopies, startCleanUp } from '@idunn/replication/file-copies';
+import {
+  createPackages,
+  type PackageService,
+  type RegionPackages,
+  readRegionKey,
+  routerKey,
+} from '@idunn/replication/packages';
+import { createBucket } from '@idunn/replication/s3';
+import { listenForRole } from '../../access/sockets.ts';
+import { FirstHomes } from './first-home.ts';
+import { Forwarder } from './forward.ts';
+import { applicantOf } from './identity.ts';
+import { thisMachine } from './machine.ts';
+import { memberRecords } from './member-records.ts';
+import type { RegionDeps, RegionMembership } from './membership.ts';
+import { newsOf, tell } from './news.ts';
+import { optionsOf } from './options.ts';
+import { Peers } from './peers.ts';
+import { otherRelations } from './relations.ts';
+import { setMaintenance } from './restrictions/confirm.ts';
+import { memberLives, RegionLives } from './restrictions/lives.ts';
+import { ownRestrictions } from './restrictions/own.ts';
+import { answered, createServices } from './services.ts';
+import { bucketSettings, LAST_COPY_MS } from './settings.ts';
+import { OwnTroubles } from './troubles.ts';
+import { until } from './until.ts';
+
+/** How long a command waits for the engines' background writes. */
+const WRITTEN_WITHIN_MS = 10_000;
+
+/** Wires this machine's membership in a region. Reads only local files, and makes no request to the bucket. */
+export async function composeRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
+  const { context, drivers, engine } = deps;
+  const { clock, timers, ids } = context.machine;
+  const { state, runtime } = context.directories;
+  const key = await readRegionKey(state);
+  if (!key.ok) return key;
+  const self = await applicantOf(context, settings);
+  if (!self.ok) return self;
+  const made = await createBucket(bucketSettings(context, settings));
+  if (!made.ok) return made;
+  const bucket = made.value;
+
+  const claims: Region['claims'] = () => region.claims();
+  const host = drivers.hosts.local;
+  const packages: PackageService = createPackages({
+    context,
+    records: memberRecords(context),
+    drivers: {
+      ...drivers,
+      fetchImage: host.region.fetchImage,
+      acme: host.region.certificates,
+      router: { reloadCertificates: () => host.certificates.reload() },
+    },
+    bucket,
+    floor: () => region.view().floor,
+    afterCuts: (withinMs) => region.afterCuts(withinMs),
+    members: () => region.members(),
+    claims,
+  });
+  const services = createServices({ engine, sealPackage: (service, release) => packages.local(service, release) });
+  const traffic = host.region.openTraffic({
+    member: settings.machine,
+    address: settings.address,
+    key: routerKey(key.value),
+    routeOf: (service, release) => packages.routeOf(service, release),
+  });
+  packages.onRekey((next) => void traffic.rekey(routerKey(next)));
+  const own = new OwnTroubles({ bucket, traffic, timers });
+  const directory = join(state, 'region-copies');
+  const copies = createCopies({
+    clock,
+    timers,
+    bucket: own.bucket,
+    directory,
+    runDirectory: join(runtime, 'copiers'),
+    copyEveryMs: settings.copyEveryMs,
+    keepMs: settings.keepMs,
+    storesOf: (service) => storesOf(packages, service),
+    whyStateGone: async (service) => engine.whyStateGone(service, (await packages.storesOf(service))?.state ?? null),
+    async isBusy(service) {
+      const read = await services.read(service);
+      return read.kind === 'unknown' || (read.kind === 'seen' && read.value.busy);
+    },
+    isArriving: (service) => region.claims().some((claim) => claim.service === service && !claim.settled),
+    mayThin: (service) => region.claims().some((claim) => claim.service === service && !claim.pinned),
+    files: createFileCopies({ clock, timers, bucket }),
+    warn: (text) => context.log.warn({ part: 'region' }, text),
+    alarm(service, problem) {
+      own.alarm(service, problem);
+      void tell(deps, {
+        kind: 'region.alarm',
+        subject: service,
+        body: { refusal: problem.code, detail: problem.reason },
+      });
+    },
+  });
+  const install: typeof copies.install = async (service, request) => {
+    // A secret may have changed since the preparation. Requests are held, so it is fetched beside the data.
+    const [installed] = await Promise.all([copies.install(service, request), packages.takeOver(service)]);
+    // Skip the record for a running service: requests are waiting, and its arrival records the state anyway.
+    const runs = region.claims().some((claim) => claim.service === service && claim.wanted === 'running');
+    const kept = installed.ok && !runs ? (await packages.storesOf(service))?.state : null;
+    if (!kept) return installed;
+    const recorded = await answered(() => engine.moves.delivered(service, request.stamp, kept));
+    return recorded.ok ? installed : recorded;
+  };
+  const { store } = context;
+  const machine = thisMachine(deps, claims, () => region.floor());
+  const region: Region = createRegion(
+    {
+      clock,
+      timers,
+      ids,
+      store,
+      bucket: own.bucket,
+      copies: { ...copies, install },
+      services,
+      packages,
+      traffic,
+      machine,
+      restrictions: ownRestrictions(deps, settings.machine, claims, () => region.view().floor),
+    },
+    optionsOf(context, self.value),
+  );
+
+  const ownClaims = () => region.claims().filter(({ home }) => home?.member === settings.machine);
+  const stopCleanUp = startCleanUp({
+    clock,
+    timers,
+    bucket,
+    keepMs: settings.keepMs,
+    claims: ownClaims,
+    onFault: (because) => context.log.warn({ part: 'region', because }, 'the bucket was not cleaned up'),
+  });
+
+  const answerOf = (view: RegionView): DeepReadonly<RegionAnswer> => ({
+    schema: 'idunn.region-view/v1',
+    ...view,
+    name: view.name ?? settings.name,
+    bucket: { url: settings.bucket, ...view.bucket },
+    troubles: [...view.troubles, ...packages.troubles(), ...own.all()],
+  });
+  let isStopped = false;
+  region.watch(() => {
+    if (isStopped) return;
+    const view = answerOf(region.view());
+    // Status lists only incidents of targets and of the fleet, so report a machine's problems under the fleet.
+    const isService = (subject: string): boolean => view.services.some(({ service }) => service === subject);
+    engine.reportRegion(view.troubles.map((one) => (isService(one.subject) ? one : { ...one, subject: WHOLE_FLEET })));
+  });
+  region.subscribe((event) => {
+    // Reload fleet.toml, so that `[region.end]` takes effect as soon as it is written.
+    if (event.event === 'machine-silent') void context.fleet.read();
+    void tell(deps, newsOf(event));
+  });
+
+  /** Services that are down here but whose claim still says `running`. Other members would start them. */
+  const untold = (): string[] => ownClaims().flatMap(({ service, wanted }) => (wanted === 'running' ? service : []));
+  const written = (holds: () => boolean): Promise<void> => until(context.machine, WRITTEN_WITHIN_MS, holds);
+
+  const peers = new Peers({ timers, members: () => region.peers(), dialDaemon: traffic.dialDaemon });
+  const member = { settings, region, peers, view: () => answerOf(region.view()) };
+  const forwarder = new Forwarder(deps, member);
+  const firstHomes = new FirstHomes(deps, region);
+  const gate = await deps.memberGate();
+
+  return ok({
+    ...member,
+    forwarder,
+    announce: firstHomes.announce,
+    others: (only) => otherRelations(deps, member, only),
+    setMaintenance: (service, on, by) =>
+      setMaintenance({ ...member, context, by }, drivers.routeSettings, packages, service, on),
+    bucket,
+    copies,
+    packages,
+    traffic,
+    look: async () => answerOf(await region.look()),
+    lives(here, by, isForMember) {
+      const asking = { ...member, context, by };
+      return isForMember ? memberLives(asking, here) : new RegionLives(asking, here);
+    },
+    dismissAlarms: (service) => own.dismiss(service),
+    async logs() {
+      const files = new Map<string, readonly string[]>();
+      for (const { service } of ownClaims()) {
+        const kept = (await packages.storesOf(service))?.state ?? null;
+        const logs = kept?.stores.flatMap(({ kind, path }) =>
+          kind === 'sqlite' ? `${join(kept.root, path)}-wal` : [],
+        );
+        if (logs !== undefined) files.set(service, logs);
+      }
+      return files;
+    },
+    async start() {
+      await listenForRole(gate, memberSocket(runtime), timers);
+      await traffic.join();
+      await packages.start();
+      await region.start();
+      own.start();
+    },
+    firstBeat: () =>
+      written(() => region.view().machines.some(({ name, state }) => name === settings.machine && state === 'alive')),
+    async end() {
+      await written(() => untold().length === 0);
+      if (untold().length > 0) {
+        context.log.warn({ part: 'region', services: untold() }, 'the bucket does not know that these are down');
+      }
+      await region.stop();
+      await copies.end(LAST_COPY_MS);
+    },
+    async stop() {
+      isStopped = true;
+      own.stop();
+      firstHomes.stop();
+      forwarder.cut();
+      await gate.close();
+      await stopCleanUp();
+      await region.stop();
+      await packages.stop();
+      await copies.close();
+      bucket.close();
+    },
+  });
+}
+
+async function storesOf(packages: RegionPackages, service: string): Promise<Outcome<ServiceStores>> {
+  const packaged = await packages.storesOf(service);
+  if (packaged === null) return refused(refusal('target-unknown', `No package of ${service} is on this machine.`));
+  const { state, region, plan } = packaged;
+  return ok({
+    ...(process.geteuid?.() === 0 && plan.launch && { owner: ownerOfCopy(plan) }),
+    root: state?.root ?? null,
+    stores: state?.stores ?? [],
+    filesEvery: region.filesEveryMs ?? 'continuous',
+  });
+}
+
+/** Of two users, only the start decides who gets the state. It checks few owners, so a copy must have just one. */
+function ownerOfCopy({ launch: { identity }, state }: Plan): NonNullable<ServiceStores['owner']> {
+  if (identity?.users.length !== 1) return { uid: 0, gid: 0 };
+  return { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid };
+}

@@ -1,0 +1,186 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { hostname, networkInterfaces } from 'node:os';
+import type { RegionJoined, RegionRequest } from '@idunn/client';
+import { addressOf, type RegionSettings, regionAddress, regionSettings } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { foundRegion, joinRegion } from '@idunn/region';
+import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
+import {
+  createRegionKey,
+  credentialsFileIn,
+  forgetLeft,
+  type RegionKey,
+  readRegionKey,
+  writeCredentials,
+  writeRegionKey,
+} from '@idunn/replication/packages';
+import {
+  type BucketSettings,
+  createBucket,
+  credentialsText,
+  parseBucketUrl,
+  parseCredentials,
+  RACE_AT_INIT,
+  readCredentialsFile,
+} from '@idunn/replication/s3';
+import type { DaemonContext } from '../../core/context.ts';
+import { findAddress } from './address.ts';
+import { acmeSettings, adoptAcme, readCaFile, writeCaFile } from './authorities.ts';
+import { codeOf, type Invitation, readCode } from './code.ts';
+import { changeFleetFile } from './fleet-file.ts';
+import { awsOf, confirmedApplicant } from './identity.ts';
+import { withSection } from './section.ts';
+import { bucketSettings } from './settings.ts';
+
+type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
+
+interface Wish extends Pick<BucketSettings, 'url' | 'credentials'>, Pick<Invitation, 'peer' | 'bucketCa' | 'acme'> {
+  readonly name: string;
+  /** `null` if this machine creates the region. */
+  readonly key: RegionKey | null;
+  readonly autoScalingGroup: string | undefined;
+}
+
+/**
+ * Makes this machine a member, and writes `[region]`. Tests everything before writing anything. A retry resumes from
+ * any step: the keys are written first, then the member's record, and fleet.toml last.
+ */
+export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
+  const { fleet } = await context.fleet.read();
+  const { state } = context.directories;
+  const wish = wishOf(request, fleet.id, fleet.region);
+  if (!wish.ok) return wish;
+  const { name, url, credentials, autoScalingGroup, peer, bucketCa, acme } = wish.value;
+  const location = parseBucketUrl(url);
+  if (!location.ok) return location;
+  const given = request.address === 'auto' ? fleet.region?.address : request.address;
+  const found = given === undefined ? findAddress(networkInterfaces(), peer) : ok(given);
+  if (!found.ok) return found;
+  const address = regionAddress(found.value);
+  if (address === null) return badAddress(`${found.value} is no IP address of a private network.`);
+  const file =
+    credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
+  const named = request.machine ?? fleet.region?.machine;
+  const machine = named === undefined ? await defaultName(context, wish.value) : ok(named);
+  if (!machine.ok) return machine;
+  const takesCa = bucketCa && request.caFile === undefined && fleet.region === undefined;
+  const caFile = takesCa ? await writeCaFile(context, 'bucket', bucketCa) : ok(request.caFile);
+  if (!caFile.ok) return caFile;
+  const change = await changeFleetFile(context.fleet.directory, (text) =>
+    withSection(text, {
+      name,
+      machine: machine.value,
+      bucket: url,
+      credentials_file: file,
+      credentials: file === null ? 'instance-role' : null,
+      ...(caFile.value === undefined ? {} : { ca_file: caFile.value }),
+      address: found.value,
+      ...(autoScalingGroup === undefined ? {} : { auto_scaling_group: autoScalingGroup }),
+    }),
+  );
+  if (!change.ok) return change;
+  if (change.value.fleet.region === undefined) throw new TypeError('[region] was just written');
+  const settings = regionSettings(change.value.fleet.region);
+  const fits = fleet.region === undefined ? await canListen(address) : isSameMember(fleet.region, settings);
+  if (!fits.ok) return fits;
+  const self = await confirmedApplicant(context, settings);
+  if (!self.ok) return self;
+
+  const bucket = await createBucket({ ...bucketSettings(context, settings), credentials });
+  if (!bucket.ok) return bucket;
+  using held = new DisposableStack();
+  held.defer(() => bucket.value.close());
+  const tested = await bucket.value.test(RACE_AT_INIT);
+  if (!tested.ok) return tested;
+  const kept = await keepKeys(state, wish.value, fleet.region !== undefined);
+  if (!kept.ok) return kept;
+  await forgetLeft(state);
+  const ports = { ...context.machine, bucket: bucket.value };
+  const isFounding = request.action === 'init' && fleet.region === undefined;
+  const member = await (isFounding ? foundRegion(ports, name, self.value) : joinRegion(ports, self.value));
+  // A section that was written by hand names a region that may not exist yet.
+  const isAbsent = !member.ok && member.refusal.code === 'region-absent' && request.action === 'init';
+  const joined = isAbsent ? await foundRegion(ports, name, self.value) : member;
+  if (!joined.ok) return joined;
+  const written = await change.value.write();
+  if (!written.ok) return written;
+  await context.fleet.read();
+  const adopted = acme === undefined ? ok(null) : await adoptAcme(context, acme);
+  if (!adopted.ok) return adopted;
+  const code = request.action === 'init' ? await invite(context, settings) : ok(null);
+  if (!code.ok) return code;
+  const where = { name, machine: settings.machine, address, bucket: url, file: change.value.file };
+  return ok({ schema: 'idunn.region-joined/v1', ...where, tested: tested.value, code: code.value });
+}
+
+/** Creates the code with which another machine joins. */
+export async function invite(context: DaemonContext, settings: RegionSettings): Promise<Outcome<string>> {
+  const { name, bucket, credentials, autoScalingGroup } = settings;
+  const key = await readRegionKey(context.directories.state);
+  if (!key.ok) return key;
+  const read = credentials === 'instance-role' ? ok(credentials) : await readCredentialsFile(credentials.file);
+  if (!read.ok) return read;
+  const authorities = { bucketCa: await readCaFile(settings.caFile), acme: await acmeSettings(context) };
+  const peer = addressOf(settings.address).host;
+  return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup, peer, ...authorities }));
+}
+
+function wishOf(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
+  if (request.action === 'join') {
+    const read = readCode(request.code);
+    if (!read.ok) return read;
+    const { bucket, autoScalingGroup, ...rest } = read.value;
+    return ok({ ...rest, url: bucket, autoScalingGroup });
+  }
+  const given = request.credentials ?? present?.credentials;
+  if (given === undefined) return refused(refusal('bucket-credentials-unusable', 'No key was given.'));
+  const credentials =
+    typeof given === 'object' && 'text' in given ? parseCredentials(given.text, 'The input') : ok(given);
+  if (!credentials.ok) return credentials;
+  const name = request.name ?? present?.name ?? fleetId;
+  const url = request.bucket.trim().replace(/\/$/, '');
+  return ok({ name, url, credentials: credentials.value, key: null, autoScalingGroup: request.autoScalingGroup });
+}
+
+async function keepKeys(state: string, { credentials, key }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
+  if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
+    const written = await writeCredentials(state, credentialsText(credentials));
+    if (!written.ok) return written;
+  }
+  const present = await readRegionKey(state);
+  // An existing member keeps its key, which may be newer than the one in an old join code.
+  if (present.ok && (key === null || isMember)) return present;
+  return writeRegionKey(state, key ?? createRegionKey());
+}
+
+function isSameMember(present: RegionSettings, wanted: RegionSettings): Outcome<'same'> {
+  const other = (['name', 'bucket', 'machine', 'address'] as const).find((field) => present[field] !== wanted[field]);
+  if (other === undefined) return ok('same');
+  const reason = `This machine is a member with the ${other} ${present[other]}, not ${wanted[other]}.`;
+  return refused(refusal('region-joined-already', reason));
+}
+
+async function canListen(address: string): Promise<Outcome<'free'>> {
+  const server = createServer().listen(addressOf(address));
+  try {
+    await once(server, 'listening');
+    await once(server.close(), 'close');
+    return ok('free');
+  } catch (error) {
+    const { code = '' } = error as NodeJS.ErrnoException;
+    const because = { EADDRNOTAVAIL: 'it is no address of this machine', EADDRINUSE: 'the port is taken' }[code];
+    return badAddress(`The router cannot listen on ${address}: ${because ?? code}.`);
+  }
+}
+
+const badAddress = (reason: string): Outcome<never> => refused(refusal('region-address-unusable', reason));
+
+/** An instance's host name follows from its address, which a group gives to later instances too. */
+async function defaultName(context: DaemonContext, { autoScalingGroup }: Wish): Promise<Outcome<string>> {
+  const identity = autoScalingGroup === undefined ? ok('') : await ec2Identity(awsOf(context));
+  return identity.ok ? ok(instanceOf(identity.value)?.instanceId ?? nameOfHost()) : identity;
+}
+
+const nameOfHost = (): string =>
+  (hostname().toLowerCase().split('.')[0] ?? '').replaceAll(/[^a-z0-9]+/g, '-').replaceAll(/^-|-$/g, '');

@@ -1,0 +1,38 @@
+import { totalmem } from 'node:os';
+import { createStops, WHOLE_FLEET } from '@idunn/authority';
+import { type Claim, FORMAT_2, type ThisMachine } from '@idunn/region';
+import { uidOf } from '@idunn/release';
+import { lacking } from '@idunn/replication/packages';
+import { admittedDossier } from '../../deploy/verify/dossier.ts';
+import { roomMeter } from './measure.ts';
+import type { RegionDeps } from './membership.ts';
+
+export function thisMachine({ context }: RegionDeps, claims: () => readonly Claim[], floor: () => number): ThisMachine {
+  const { fleet, store, directories, machine } = context;
+  const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
+  const measure = roomMeter(context);
+  return {
+    async offer(asked) {
+      let [reservedBytes, ownServices] = [0, 0];
+      for (const target of fleet.last.targets) {
+        const isRegional = fleet.last.fleet.bindings.get(target)?.binding.region !== undefined;
+        if (isRegional && claims().some(({ service, wanted }) => service === target && wanted !== 'removed')) continue;
+        const admitted = await admittedDossier(store, target);
+        // A target that is down still has its data here.
+        if (!isRegional || admitted !== null) ownServices += 1;
+        if (admitted !== null && admitted.plan.region === undefined) {
+          reservedBytes += admitted.plan.launch.limits.memoryBytes ?? 0;
+        }
+      }
+      return {
+        memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
+        reservedBytes,
+        ownServices,
+        // A member of format 1 cannot read a beat with this field.
+        ...(floor() >= FORMAT_2 && { measured: measure() }),
+        lacks: lacking(asked),
+      };
+    },
+    isFrozen: async () => (await stops.read(WHOLE_FLEET, null)).kind !== 'absent',
+  };
+}

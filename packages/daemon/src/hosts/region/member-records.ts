@@ -1,0 +1,37 @@
+import { admissionsSinceMove, flipsOf, servedSite } from '@idunn/authority';
+import type { MemberRecords } from '@idunn/replication/packages';
+import type { DaemonContext } from '../../core/context.ts';
+import { admitBindings } from '../../core/fleet/admit-bindings.ts';
+import { listRecords, readPlans, readRecord, readStaticPlan } from '../../core/records.ts';
+import { admittedDossier } from '../../deploy/verify/dossier.ts';
+import { acmeSettings, adoptAcme } from './authorities.ts';
+
+export const memberRecords = (context: DaemonContext): MemberRecords => ({
+  hasTarget: async (service) => (await readRecord(context.store, 'target', service)) !== null,
+  async admitted(service) {
+    const admitted = await admittedDossier(context.store, service);
+    if (admitted !== null) return { plan: admitted.plan, activation: admitted.body?.document.activation };
+    const record = await readRecord(context.store, 'target', service);
+    const site = record && servedSite(record);
+    const plan = site && (await readStaticPlan(context.store, site.plan));
+    return plan && { plan, activation: undefined };
+  },
+  async admittedSinceMove(service) {
+    const record = await readRecord(context.store, 'target', service);
+    const recent = record?.admitted ? admissionsSinceMove(record) : [];
+    const plans = await readPlans(context.store, recent);
+    return recent.flatMap(({ plan: digest, release }) => {
+      const plan = plans[digest];
+      return plan === undefined ? [] : { plan, release };
+    });
+  },
+  plan: async (digest) => (await readRecord(context.store, 'plan', digest))?.plan ?? null,
+  async releasesRun(service) {
+    const record = await readRecord(context.store, 'target', service);
+    const sealed = (await listRecords(context.store, 'incarnation', service)).map(({ release }) => release);
+    return [...sealed, ...(record === null ? [] : flipsOf(record))].map(({ release }) => release);
+  },
+  admitBindings: () => admitBindings(context),
+  acmeSettings: () => acmeSettings(context),
+  adoptAcme: (settings) => adoptAcme(context, settings),
+});

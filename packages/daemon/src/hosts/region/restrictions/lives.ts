@@ -1,0 +1,170 @@
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { keptManifest } from '@idunn/replication/packages';
+import type { LifeChange, ListedLife, Lives, ShownLife } from '../../../access/api/lives.ts';
+import { askOthers, type RegionAsker, whyUnasked, whyUnsynced } from './confirm.ts';
+import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
+
+/** This machine's part of a command that another member coordinates. It answers under what the bucket holds now. */
+export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
+  list: () => here.list().then((list) => ({ ...list, builds: list.builds.map((life) => forCaller(asking, life)) })),
+  async show(build, waitMs) {
+    await whyUnsynced(asking);
+    const shown = await here.show(build, waitMs);
+    // A replacement may have ended in a revocation meanwhile.
+    if (waitMs > 0) await whyUnsynced(asking);
+    return shown.ok ? ok(forCaller(asking, shown.value)) : shown;
+  },
+  async change(...asked) {
+    const changed = await here.change(...asked);
+    await whyUnsynced(asking);
+    return changed;
+  },
+});
+
+/**
+ * The coordinator recognizes a tenant's services by name. Another owner's service may have the same name here, so a
+ * tenant's answer calls it `SERVICE@MEMBER`.
+ */
+function forCaller<L extends ListedLife>({ context, settings, by }: RegionAsker, life: L): L {
+  if (by.tenant === 'local') return life;
+  const { bindings } = context.fleet.last.fleet;
+  const nameOf = (target: string): string =>
+    bindings.get(target)?.binding.tenant === by.tenant ? target : `${target}@${settings.machine}`;
+  return {
+    ...life,
+    sealedFor: life.sealedFor === null ? null : nameOf(life.sealedFor),
+    uses: life.uses.map((use) => ({ ...use, target: nameOf(use.target) })),
+    unseen: life.unseen.map((wait) => ({ ...wait, target: nameOf(wait.target) })),
+  };
+}
+
+/** `idunn release` for a whole region. The bucket carries a change, and the calls to the members confirm it. */
+export class RegionLives implements Lives {
+  readonly #asking: RegionAsker;
+  readonly #here: Lives;
+  readonly #self: string;
+
+  constructor(asking: RegionAsker, here: Lives) {
+    this.#asking = asking;
+    this.#here = here;
+    this.#self = asking.settings.machine;
+  }
+
+  async list(): ReturnType<Lives['list']> {
+    const { peers, by } = this.#asking;
+    const own = await this.#here.list();
+    const others = await askOthers(this.#asking, (member) => peers.call(member, 'listLives', { by }));
+    const all = [{ member: this.#self, answer: ok(own) }, ...others].flatMap(({ member, answer }) =>
+      answer.ok ? answer.value.builds.map((life) => ({ member, life })) : [],
+    );
+    const builds = [...Map.groupBy(all, ({ life }) => life.build).values()]
+      .flatMap(([first, ...more]) => (first === undefined ? [] : combineLives(first, ...more)))
+      .sort((a, b) => b.since.localeCompare(a.since));
+    return { ...own, builds, unanswered: others.flatMap(({ answer }) => (answer.ok ? [] : answer.refusal.reason)) };
+  }
+
+  async show(build: string, waitMs: number, areAllTold = false): Promise<Outcome<ShownLife>> {
+    const first = await this.#survey(build, waitMs);
+    // One member may have answered just before another sent the revocation.
+    const isEarly = !areAllTold && first.ok && membersBehind(first.value).length > 0;
+    const survey = isEarly ? await this.#survey(build, 0) : first;
+    return survey.ok ? ok(answerOf(survey.value)) : survey;
+  }
+
+  async change(named: string, asked: LifeChange, waitMs: number): Promise<Outcome<ShownLife>> {
+    // `--stop` waits for no bucket and no member.
+    const urgent =
+      asked.verb === 'revoke' && asked.inUse === 'stop' ? await this.#changeOn(this.#self, named, asked) : null;
+    const changed = urgent === null || isUnknown(urgent) ? await this.#changeWhereUsed(named, asked) : urgent;
+    if (!changed.ok) return changed;
+    const { build, state } = changed.value;
+    const isRevoked = asked.verb === 'revoke' && state === 'revoked';
+    if (isRevoked) {
+      // Tell the members directly too, because the bucket may be down.
+      const stop = { verb: 'revoke', reason: asked.reason, inUse: 'stop' } as const;
+      await askOthers(this.#asking, (member) => this.#changeOn(member, build, stop));
+    }
+    const shown = await this.show(build, waitMs, isRevoked);
+    if (shown.ok && asked.verb === 'admit' && shown.value.state !== 'admitted') {
+      const remedy = 'Run idunn status to see which machine cannot reach the bucket, then repeat the command.';
+      return refused(
+        refusal('restrictions-unshared', `The build is still ${shown.value.state} on another machine.`, { remedy }),
+      );
+    }
+    return shown.ok ? ok({ ...shown.value, changed: changed.value.changed ?? false }) : shown;
+  }
+
+  /** Only a member that serves a build can replace it, or say why it is not revoked without `--stop`. */
+  async #changeWhereUsed(named: string, asked: LifeChange): Promise<Outcome<ShownLife>> {
+    const survey = await this.#survey(named, 0);
+    if (!survey.ok) return survey;
+    const why = await this.#whyBlind(asked, survey.value);
+    if (why !== null) return refused(why);
+    const [first] = survey.value.known;
+    const { build, generation, stateVersion } = first.life;
+    const { expect, ...anyhow } = asked;
+    const serving = survey.value.known.filter(({ life }) => life.uses.some(({ role }) => role === 'serves'));
+    const [lead = first, ...more] = asked.verb === 'revoke' ? serving : [];
+    // Each member counts its own generations, and the caller has read those of the first.
+    if (lead !== first && expect && (expect.generation !== generation || expect.stateVersion !== stateVersion)) {
+      const reason = `The generation is ${generation}, at state version ${stateVersion}. Nothing was done.`;
+      return refused(refusal('state-changed', reason));
+    }
+    let changed = await this.#changeOn(lead.member, build, lead === first ? asked : anyhow);
+    for (const { member } of more) if (changed.ok) changed = await this.#changeOn(member, build, anyhow);
+    return changed;
+  }
+
+  /** Refuses to lift what this machine may not have read, and to stop a service that the caller cannot see (I10). */
+  async #whyBlind(asked: LifeChange, { known, silent, unsynced }: BuildSurvey): Promise<Refusal | null> {
+    if (asked.verb === 'admit' && unsynced !== null)
+      return refusal('bucket-unreachable', `${unsynced} Nothing was changed.`);
+    const { build, state } = known[0].life;
+    if (asked.verb !== 'revoke' || asked.inUse === 'stop' || state === 'revoked') return null;
+    const { context, region } = this.#asking;
+    for (const { service, home, settled, wanted, release } of region.claims()) {
+      const isSeen = settled && known.some(({ member }) => member === home?.member);
+      if (isSeen || wanted === 'down' || wanted === 'removed') continue;
+      if ((await keptManifest(context.directories.state, service, release))?.build !== build) continue;
+      const because = silent.find(({ member }) => member === home?.member)?.reason ?? 'It is between two machines.';
+      const remedy = 'Run this on its machine, or use --stop: the route then answers 503 until another build is live.';
+      return refusal('release-in-use', `${service} serves this build. ${because} Nothing was changed.`, { remedy });
+    }
+    return null;
+  }
+
+  #changeOn(member: string, build: string, asked: LifeChange): Promise<Outcome<ShownLife>> {
+    if (member === this.#self) return this.#here.change(build, { ...asked, renews: true }, 0);
+    const { peers, by } = this.#asking;
+    const { verb, ...body } = asked;
+    return peers.call(member, `${verb}Build`, {
+      by,
+      of: build,
+      body: verb === 'revoke' ? { ...body, waitMs: 0 } : body,
+    });
+  }
+
+  async #survey(named: string, waitMs: number): Promise<Outcome<BuildSurvey>> {
+    const { peers, by } = this.#asking;
+    const unsynced = (await whyUnsynced(this.#asking))?.reason ?? null;
+    const [own, others] = await Promise.all([
+      this.#here.show(named, waitMs),
+      askOthers(this.#asking, (member) => peers.call(member, 'getLife', { by, of: named, query: { waitMs } }), waitMs),
+    ]);
+    const all = [{ member: this.#self, answer: own }, ...others];
+    const [first, ...more] = all.flatMap(({ member, answer }) => (answer.ok ? { member, life: answer.value } : []));
+    const unaware = all.filter(({ answer }) => isUnknown(answer)).map(({ member }) => member);
+    const silent = all.flatMap(({ member, answer }) =>
+      answer.ok || isUnknown(answer) ? [] : { member, reason: whyUnasked(answer.refusal) },
+    );
+    if (first === undefined) {
+      const reasons = [own.ok ? [] : own.refusal, silent].flat().map(({ reason }) => reason);
+      return refused(refusal('release-unknown', reasons.join(' ')));
+    }
+    if (more.some(({ life }) => life.build !== first.life.build))
+      return refused(refusal('release-unknown', `${named} fits several builds.`));
+    return ok({ known: [first, ...more], unaware, silent, unsynced });
+  }
+}
+
+const isUnknown = (answer: Outcome<unknown>): boolean => !answer.ok && answer.refusal.code === 'release-unknown';

@@ -1,0 +1,85 @@
+// Recognizes Idunn's passed health checks in an app's own output. A line that may be anything else stays visible.
+
+import { type Plan, projectOf } from '@idunn/config';
+import type { TimedLine } from '@idunn/drivers';
+import { pause } from '@idunn/kernel';
+import type { ApiParts } from '../../access/api/deps.ts';
+import type { RequestInLine } from './line-format.ts';
+import { VISITS_LIMIT, Visits } from './visits.ts';
+
+export type IsHealthCheck = (line: TimedLine, request: RequestInLine) => Promise<boolean>;
+
+const OWN_AGENT = 'idunn-attendant';
+/** A field for the user agent, a well-known one, or the last two fields of the combined log format. */
+const NAMES_AGENT = /user.?agent|mozilla\/|curl\/|wget|" "[^"]{2,}"/i;
+/** The app and the router log one request at slightly different times. */
+const SLACK_MS = 500;
+/** A request has reached the reader of the access log after this time. */
+const ACCESS_LOG_DELAY_MS = 1_000;
+/** How long an app may have buffered the first line that is read. */
+const BUFFERED_MS = 600_000;
+/** SSH, mail, DNS, message queues and databases. */
+const PORTS_WITHOUT_HTTP = new Set([22, 2222, 25, 465, 587, 993, 53, 1883, 5672, 3306, 5432, 6379, 27_017]);
+
+/** Returns `null` if no line can show that a check of this service has passed. */
+export function healthChecksOf(
+  plan: Plan,
+  { routes, clock, timers }: Pick<ApiParts, 'clock' | 'timers'> & { routes: Pick<ApiParts['routes'], 'accessLog'> },
+  signal: AbortSignal,
+): IsHealthCheck | null {
+  const probe = plan.health.kind === 'attended' ? plan.health.probe : null;
+  // A check that wants a text in the body can fail with a good status.
+  if (probe?.kind !== 'http' || probe.body !== null) return null;
+  const probed = projectOf(plan.launch)?.website?.service ?? 'main';
+  const earliestOf = bufferedSince();
+
+  let reading: Promise<Visits | null> | undefined;
+  const readVisits = async (): Promise<Visits | null> => {
+    const log = await routes.accessLog(plan.target, { lines: VISITS_LIMIT, follow: true }, signal);
+    if (!log.ok) return null;
+    const prefixes = plan.route?.prefixes ?? [];
+    const visits = new Visits(['', ...prefixes].map((prefix) => prefix.replace(/\/$/, '') + probe.path));
+    await visits.follow(log.value);
+    return visits;
+  };
+
+  return async (line, { method, path, status }) => {
+    if (method !== probe.method || path !== probe.path) return false;
+    if (!probe.statuses.includes(status)) return false;
+    const hasOwnAgent = line.line.includes(OWN_AGENT);
+    // A website may pass a check on to another container, with its user agent.
+    if (!hasOwnAgent && (line.process !== probed || NAMES_AGENT.test(line.line) || hasOtherEntrance(plan)))
+      return false;
+    // Many formats have no user agent, and a visitor can send ours. So the access log has the last word.
+    const visits = await (reading ??= readVisits().catch(() => null));
+    if (visits === null) return hasOwnAgent;
+    const [fromMs, toMs] = [(hasOwnAgent ? line.fromMs : earliestOf(line)) - SLACK_MS, line.toMs + SLACK_MS];
+    if (visits.between(fromMs, toMs) === 'some') return false;
+    const waitMs = Math.min(line.toMs - clock.wallMs(), 0) + ACCESS_LOG_DELAY_MS;
+    if (waitMs > 0) await pause(timers, waitMs, signal);
+    const visited = visits.between(fromMs, toMs);
+    return visited === 'none' || (visited === 'unknown' && hasOwnAgent);
+  };
+}
+
+/** Whether a visitor can reach the app without passing the router. */
+function hasOtherEntrance({ route, launch }: Plan): boolean {
+  if (route === null) return true;
+  const project = projectOf(launch);
+  if (project === null) return !/^(?:127\.|::1$)/.test(launch.endpoint?.host ?? '');
+  // Another container's port may be that of a proxy.
+  if (project.ports.some(({ port }) => !PORTS_WITHOUT_HTTP.has(port))) return true;
+  return project.grants.some((grant) => /^(?:host:network|external-network:|network-driver:|container:)/.test(grant));
+}
+
+/** An app may buffer its output. A line's request is then as old as the previous write of such lines. */
+function bufferedSince(): (line: TimedLine) => number {
+  const writes = new Map<string, { readonly atMs: number; readonly previousMs: number }>();
+  return ({ activation, fromMs, toMs }) => {
+    const last = writes.get(activation);
+    const isSameWrite = last !== undefined && toMs - last.atMs < SLACK_MS;
+    const write = isSameWrite ? last : { atMs: toMs, previousMs: last?.atMs ?? fromMs - BUFFERED_MS };
+    writes.set(activation, write);
+    return Math.min(fromMs, write.previousMs);
+  };
+}

@@ -1,0 +1,86 @@
+// The lines of `doctor` on what a server in production should have. They are never `bad`: a trial needs none of it.
+import type { DoctorCheck } from '@idunn/client';
+import { type Fleet, isStaticBinding } from '@idunn/config';
+import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';
+import { isCovered } from '../data/offsite/settings.ts';
+
+const NAMES_LIMIT = 8;
+const OF_A_SERVICE: ReadonlySet<string> = new Set([
+  'unhealthy',
+  'many-errors',
+  'errors-after-deployment',
+  'process-down',
+  'restarted-too-often',
+  'writes-refused',
+]);
+
+const named = (all: readonly string[]): string =>
+  all.slice(0, NAMES_LIMIT).join(', ') + (all.length > NAMES_LIMIT ? ` and ${all.length - NAMES_LIMIT} more` : '');
+const good = (check: string, detail: string): DoctorCheck => ({ check, verdict: 'good', detail, remedy: null });
+const note = (check: string, detail: string, remedy: string): DoctorCheck => ({
+  check,
+  verdict: 'note',
+  detail,
+  remedy,
+});
+
+export function productionChecks(
+  fleet: Fleet,
+  incidents: readonly Readonly<Record<'code' | 'subject' | 'detail' | 'remedy', string>>[],
+): DoctorCheck[] {
+  const bindings = [...fleet.bindings.values()].flatMap(({ binding }) =>
+    (binding.preview_of ?? binding.staging_of) ? [] : binding,
+  );
+  // A server's data is in the backups of its app.
+  const stateful = bindings.filter(({ state, source }) => state !== undefined && source.server === undefined);
+
+  /** A setting counts only while no incident says that it does not work. */
+  const unlessFailing = (check: string, prefix: string, detail: string): DoctorCheck => {
+    const open = incidents.find(({ code }) => code.startsWith(prefix));
+    return open === undefined ? good(check, detail) : note(check, open.detail, open.remedy);
+  };
+
+  function backups(check: string): DoctorCheck {
+    const lacking = stateful
+      .filter((one) => scheduledSettings(backupSettings(one.target, one), fleet, one.target).schedule === null)
+      .map(({ target }) => target);
+    const [first] = lacking;
+    if (stateful.length === 0) return good(check, 'no service declares data to back up');
+    if (first === undefined) return unlessFailing(check, 'backup-', 'scheduled for every service with data');
+    const remedy = `Run idunn backup ${first}, and add backup_schedule = "0 3 * * *" to [state] with idunn edit.`;
+    return note(check, `none is scheduled for ${named(lacking)}`, remedy);
+  }
+
+  function offsite(check: string): DoctorCheck {
+    if (fleet.offsite === undefined) {
+      return note(
+        check,
+        'none: if this disk is lost, so are its backups and secrets',
+        'Run idunn offsite init s3://BUCKET.',
+      );
+    }
+    const lacking = stateful.map(({ target }) => target).filter((target) => !isCovered(fleet, target));
+    if (lacking.length === 0) return unlessFailing(check, 'offsite-', 'set up for the fleet and all data');
+    return note(check, `none of ${named(lacking)}`, 'Run idunn offsite list, which says why.');
+  }
+
+  function limits(check: string): DoctorCheck {
+    const lacking = bindings.filter(
+      (one) => !isStaticBinding(one) && !(one.limits.memory_bytes ?? one.compose?.limits),
+    );
+    const first = lacking[0]?.target;
+    if (first === undefined) return good(check, 'no service lacks one');
+    const detail = `none for ${named(lacking.map(({ target }) => target))}: one leak can take all memory`;
+    if (lacking[0]?.compose) return note(check, detail, 'Unless its compose file has limits, set them under Settings.');
+    const line = 'a line such as memory_bytes = 536_870_912 (512 MiB)';
+    return note(check, detail, `Add ${line} to [limits] with idunn edit ${first}.`);
+  }
+
+  const failing = incidents.filter(({ code }) => OF_A_SERVICE.has(code));
+  return [
+    ...failing.map(({ subject, detail }) => note('services', `${subject}: ${detail}`, `Run idunn status ${subject}.`)),
+    backups('backups'),
+    offsite('off-site backups'),
+    limits('memory limits'),
+  ];
+}
