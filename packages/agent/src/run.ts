@@ -3,10 +3,10 @@ import { type Outcome, ok, type Refusal, within } from '@idunn/kernel';
 import { boundedLog } from '@idunn/kernel/helper';
 import { type Callee, createResponder, readsOf } from '@idunn/machine';
 import { openKeyring } from '@idunn/system';
-import { composeAgent } from './compose.ts';
 import { takeSeat } from './control-socket.ts';
 import { type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 import { dialerOf, greetingOf, urlOf } from './hub.ts';
+import { wireAgent } from './wiring.ts';
 
 const LOG_BOUNDS = { maxBytes: 4 * 2 ** 20, linesPerSecond: 200 };
 /** Maximum wait for shutdown. The next agent resumes from the files, as after a crash. */
@@ -46,7 +46,7 @@ export async function runAgent(
   };
   log('agent', `version ${version}, process ${process.pid}: ${enrolment.machine} of ${enrolment.fleet}, dials ${url}`);
 
-  const agent = await composeAgent(home, { enrolment, keyring, key: key.value, log });
+  const agent = await wireAgent(home, { enrolment, keyring, key: key.value, log });
   const callee: Callee = {
     answer: (call, deps) => agent.callee.answer(call, deps),
     attached(welcome, tell) {

@@ -19,11 +19,11 @@ import {
 } from '@idunn/kernel';
 import { isCollectedHandle } from '@idunn/kernel/helper';
 import { problemOf } from './access/api/answer.ts';
-import { compose } from './core/compose.ts';
 import { type DaemonHost, openDaemonContext } from './core/context.ts';
 import { ending } from './core/ending.ts';
 import { fileLog } from './core/file-log.ts';
 import { notifyReady } from './core/systemd.ts';
+import { wireDaemon } from './core/wiring.ts';
 import { MACHINE } from './hosts/machine.ts';
 
 const USAGE = 'usage: main.js --fleet DIRECTORY [--ready-descriptor NUMBER | --systemd]\n';
@@ -87,7 +87,7 @@ async function serve(directory: string): Promise<Outcome<'serving'>> {
   const { log, fleet, operatorSocket } = context.value;
   let status = 0;
   let stopping = false;
-  const daemon = await compose(context.value, () => {
+  const daemon = await wireDaemon(context.value, () => {
     if (values.systemd === true) status = FLEET_ENDED_STATUS;
     end();
   });

@@ -3,8 +3,8 @@ import { homedir } from 'node:os';
 import { ok, ownUser, randomIds, refused, risingId, systemClock, systemTimers } from '@idunn/kernel';
 
 const built = (name) => import(new URL(`../../../packages/daemon/dist/${name}.js`, import.meta.url).href);
-const modules = ['core/compose', 'core/context', 'core/file-log', 'hosts/machine', 'apps/previews/data'];
-const [{ compose }, { openDaemonContext }, { fileLog }, { MACHINE }, data] = await Promise.all(modules.map(built));
+const modules = ['core/wiring', 'core/context', 'core/file-log', 'hosts/machine', 'apps/previews/data'];
+const [{ wireDaemon }, { openDaemonContext }, { fileLog }, { MACHINE }, data] = await Promise.all(modules.map(built));
 const { resultOf } = await built('apps/new-service/add');
 
 function must(outcome) {
@@ -14,7 +14,7 @@ function must(outcome) {
 
 const account = { root: true, home: homedir(), environment: process.env };
 const machine = { name: MACHINE, account, user: ownUser(), clock: systemClock(), timers: systemTimers, ids: randomIds };
-const daemon = must(await compose(must(await openDaemonContext(process.argv[2], machine, fileLog))));
+const daemon = must(await wireDaemon(must(await openDaemonContext(process.argv[2], machine, fileLog))));
 must(await daemon.start());
 const deps = { ...daemon.parts.drafting, parts: daemon.parts };
 const rest = { by: { actor: 'test', tenant: 'local' }, signal: new AbortController().signal, progress() {} };

@@ -47,7 +47,7 @@ import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
 import type { UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../../apps/adopt/open.ts';
-import type { CertificateParts } from '../../apps/certificates/compose.ts';
+import type { CertificateParts } from '../../apps/certificates/wiring.ts';
 import type { ExecService } from '../../apps/exec/service.ts';
 import type { DraftDeps } from '../../apps/new-service/draft.ts';
 import type { Previews } from '../../apps/previews/api.ts';

@@ -3,7 +3,7 @@ import { askedEntry, type Requester } from '@idunn/authority';
 import type { DashboardDomain, DashboardDomainRequest, DeepReadonly } from '@idunn/client';
 import { OWN_ACTIVATION } from '@idunn/host';
 import { digestJson, type Outcome, ok, type Refusal, refusal, refused, StoreFault, Turns } from '@idunn/kernel';
-import type { CertificateService } from '../../apps/certificates/compose.ts';
+import type { CertificateService } from '../../apps/certificates/wiring.ts';
 import { ensureAuthority } from '../../apps/domains/authority.ts';
 import { checkDns, provesAddress } from '../../apps/domains/dns.ts';
 import { domainOf } from '../../apps/domains/name.ts';

@@ -1,5 +1,5 @@
 import { Gauge, type Registry } from 'prom-client';
-import type { CertificateParts } from './compose.ts';
+import type { CertificateParts } from './wiring.ts';
 
 /** Returns the function that refreshes the gauges before each scrape. */
 export function certificateGauges(registry: Registry, parts: Pick<CertificateParts, 'list'>): () => Promise<void> {

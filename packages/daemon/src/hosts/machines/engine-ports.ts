@@ -1,7 +1,7 @@
 import type { FleetPorts, MachinePorts, RehearseWithReplay, ReplayPort } from '@idunn/authority';
 import { explicitWaits } from '@idunn/config';
 import type { Host } from '@idunn/host';
-import { routeParts } from '../../apps/routes/compose.ts';
+import { routeParts } from '../../apps/routes/wiring.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { type Drivers, hiddenFromSteps } from '../../core/drivers.ts';
 import { withBackupSettings } from '../../data/backups/engine-ports.ts';

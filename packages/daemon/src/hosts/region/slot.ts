@@ -75,7 +75,7 @@ export class RegionSlot implements MembershipSlot {
     this.#cancelRetry();
     if (this.#membership !== null || this.#isStopped) return;
     if (settings === undefined) return this.#fail(await this.#releaseRouter());
-    const opened = await (await import('./compose.ts')).composeRegion(deps, settings);
+    const opened = await (await import('./wiring.ts')).wireRegion(deps, settings);
     if (!opened.ok) return this.#fail(opened.refusal);
     this.#failure = null;
     opened.value.region.home.subscribe((target) => this.#tell(target));

@@ -6,7 +6,7 @@ import { DiskSurveys } from './disk-surveys.ts';
 import { MachineSampler } from './machine-sampler.ts';
 import type { MachineMeters } from './sampler.ts';
 
-export function composeMachineMeters(context: DaemonContext, { hosts, usage }: Drivers): MachineMeters {
+export function wireMachineMeters(context: DaemonContext, { hosts, usage }: Drivers): MachineMeters {
   const { machine, machines, log } = context;
   const load = new MachineSampler({
     names: () => [machine.name, ...machines.entries().flatMap(({ name, removed }) => (removed === null ? name : []))],

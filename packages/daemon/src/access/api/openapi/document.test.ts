@@ -9,7 +9,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { FastifyInstance } from 'fastify';
 import { pino } from 'pino';
 import type { DaemonContext } from '../../../core/context.ts';
-import { composeForge } from '../../../deploy/forge/compose.ts';
+import { wireForge } from '../../../deploy/forge/wiring.ts';
 import { notifyRoutes } from '../../../monitoring/notify/routes.ts';
 import { FakeEngine, fakeParts } from '../../../testing/fake-deps.ts';
 import { pageRoutes } from '../../page/routes.ts';
@@ -39,7 +39,7 @@ function wholeServer() {
   unsubscribe('fastify.initialization', listen);
   maintenanceRoute(server, parts, { history: never, commit: never }, parts.clock);
   notifyRoutes(server, parts, { list: never, add: never, test: never, remove: never }, never);
-  composeForge({} as DaemonContext, parts.engine, { of: never, hear: () => undefined }).routes(server, parts, never);
+  wireForge({} as DaemonContext, parts.engine, { of: never, hear: () => undefined }).routes(server, parts, never);
   const store = { list: () => Promise.resolve([]), commit: never };
   pageRoutes(server, parts, { store, ids: randomIds, fleet: () => ({ id: 'home' }) });
   return { server, routes };

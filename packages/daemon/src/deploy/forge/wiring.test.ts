@@ -8,7 +8,7 @@ import type { EngineApi, EngineEvent } from '@idunn/authority';
 import { ok, refusal, systemClock } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import type { TriedCommits } from '../tried-commits.ts';
-import { composeForge } from './compose.ts';
+import { wireForge } from './wiring.ts';
 
 test('a preview gets its status by report, without a program’s output, and never by its events', async (t) => {
   await using server = createServer().listen(0, '127.0.0.1');
@@ -26,7 +26,7 @@ test('a preview gets its status by report, without a program’s output, and nev
     machine: { clock: systemClock(), timers: { after: () => () => undefined } },
     log: { warn: () => undefined },
   };
-  const forge = composeForge(context as unknown as DaemonContext, {} as EngineApi, {} as TriedCommits);
+  const forge = wireForge(context as unknown as DaemonContext, {} as EngineApi, {} as TriedCommits);
   t.after(() => forge.stop());
   const commit = 'a'.repeat(40);
   forge.hear({ event: 'outcome', target: 'shop-fix', transaction: 'tx' } as EngineEvent);

@@ -21,7 +21,7 @@ export interface DaemonForge extends Forge {
 }
 
 /** Loads the webhooks for the first delivery, and the statuses for the first service that has a token. */
-export function composeForge(context: DaemonContext, engine: EngineApi, tried: TriedCommits): DaemonForge {
+export function wireForge(context: DaemonContext, engine: EngineApi, tried: TriedCommits): DaemonForge {
   const { fleet, log } = context;
   const stopped = new AbortController();
   const listeners: ((service: string) => void)[] = [];

@@ -28,7 +28,7 @@ export interface Notify {
   routes(server: FastifyInstance, parts: Pick<ApiParts, 'requester'>): void;
 }
 
-export async function composeNotify(
+export async function wireNotify(
   context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,

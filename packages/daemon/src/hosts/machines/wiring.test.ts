@@ -19,9 +19,9 @@ import { dialHub, joinHub, withPin } from '@idunn/machine';
 import { pino } from 'pino';
 import { openDaemonContext } from '../../core/context.ts';
 import { Agents } from './agents.ts';
-import { machineParts } from './compose.ts';
 import { connectMachine } from './connect.ts';
 import { MachineRecords } from './records.ts';
+import { machineParts } from './wiring.ts';
 
 const BY = { actor: 'login:ada', tenant: 'local' };
 const capabilities = { provesAllProcessesGone: true, canGate: true, survivesReboot: true };

@@ -8,7 +8,7 @@ import { type PollDeps, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
 
 /** `api` is asked at each use, because the API shows the poller's status. */
-export function composePolling(
+export function wirePolling(
   { store, fleet, machine, log }: DaemonContext,
   drivers: Drivers,
   api: () => ApiParts,

@@ -32,7 +32,7 @@ export interface CertificateService extends CertificateParts {
   stop(): Promise<void>;
 }
 
-export function composeCertificates(context: DaemonContext, { hosts }: Drivers, engine: EngineApi): CertificateService {
+export function wireCertificates(context: DaemonContext, { hosts }: Drivers, engine: EngineApi): CertificateService {
   const { fleet, machine, store } = context;
   const keeper = certificateKeepers(context, hosts, engine);
 

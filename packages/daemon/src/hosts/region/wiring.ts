@@ -38,7 +38,7 @@ import { until } from './until.ts';
 const WRITTEN_WITHIN_MS = 10_000;
 
 /** Wires this machine's membership in a region. Reads only local files, and makes no request to the bucket. */
-export async function composeRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
+export async function wireRegion(deps: RegionDeps, settings: RegionSettings): Promise<Outcome<RegionMembership>> {
   const { context, drivers, engine } = deps;
   const { clock, timers, ids } = context.machine;
   const { state, runtime } = context.directories;

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { MachineSilent } from '@idunn/authority';
 import type { HistoryDraft } from '@idunn/kernel';
 import { FakeTime } from '@idunn/kernel/testing';
-import { composeCertificates } from './compose.ts';
 import { CertificateKeeper } from './renewer.ts';
 import { Wildcards } from './wildcards.ts';
+import { wireCertificates } from './wiring.ts';
 
 test('a renewal that is asked for stands in the history of each target of the name, with who asked', async (t) => {
   const name = 'shop.example';
@@ -21,7 +21,7 @@ test('a renewal that is asked for stands in the history of each target of the na
     directories: {},
   };
   const [drivers, engine] = [{}, { machineOf: () => 'local' }];
-  const certificates = composeCertificates(context as never, drivers as never, engine as never);
+  const certificates = wireCertificates(context as never, drivers as never, engine as never);
   certificates.hear({ event: 'phase', phase: 'removing', target: 'shop' } as never);
   const by = { actor: 'login:ada/page:bo', tenant: 'local' };
   assert.ok((await certificates.renew(name, by)).ok);
@@ -35,7 +35,7 @@ test('a renewal that is asked for stands in the history of each target of the na
 test('a renewal on a silent machine is not refused as an unknown name', async (t) => {
   t.mock.method(CertificateKeeper.prototype, 'look', () => Promise.reject(new MachineSilent('raven')));
   const context = { fleet: { read: () => ({ faults: [] }) }, machine: new FakeTime(), directories: {} };
-  const certificates = composeCertificates(context as never, {} as never, { machineOf: () => 'raven' } as never);
+  const certificates = wireCertificates(context as never, {} as never, { machineOf: () => 'raven' } as never);
   certificates.hear({ event: 'outcome', outcome: 'admitted', target: 'shop' } as never);
   await assert.rejects(certificates.renew('shop.example', { actor: 'ada', tenant: 'local' }), MachineSilent);
   assert.deepEqual(await certificates.doctor(), []);

@@ -6,15 +6,15 @@ import { type Digest, type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { type BackupFile, isUploadedBackup } from '@idunn/stores';
 import type { BackupParts, OffsiteParts } from '../../access/api/deps.ts';
-import type { DaemonSleep } from '../../apps/sleep/compose.ts';
+import type { DaemonSleep } from '../../apps/sleep/wiring.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { serversOn } from '../../hosts/machines/servers.ts';
-import { composeOffsite } from '../offsite/compose.ts';
 import { localBackup } from '../offsite/local.ts';
 import type { BucketKnowledge } from '../offsite/marker-ports.ts';
 import { fileKeyPath, isCovered } from '../offsite/settings.ts';
 import type { OffsiteUploader } from '../offsite/uploader.ts';
+import { wireOffsite } from '../offsite/wiring.ts';
 import { awaitRestore } from './await-restore.ts';
 import { fetchFromAgent } from './from-agent.ts';
 import { BackupKeeper } from './manager.ts';
@@ -25,7 +25,7 @@ import { BackupTrials } from './trials.ts';
 import { partsOfBackup, partsOfListing, withPartsBeside } from './with-parts.ts';
 
 /** The backups of a fleet: the API's parts, and the scheduler, which starts at its first `look`. */
-export function composeBackups(
+export function wireBackups(
   context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
@@ -58,7 +58,7 @@ export function composeBackups(
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
     await keeper.pruneSnapshots(target, settings);
   };
-  const { parts: offsite, uploader } = composeOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
+  const { parts: offsite, uploader } = wireOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
   const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
   const trialContext = {
     context,

@@ -8,7 +8,7 @@ import { backupOfServer } from '../../core/fleet/apps.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { fleetContainers } from '../../hosts/machines/containers.ts';
 import { serversOn } from '../../hosts/machines/servers.ts';
-import { composeMachineMeters } from './machines.ts';
+import { wireMachineMeters } from './machines.ts';
 import { Sampler } from './sampler.ts';
 
 /** Adds the sampler's remedies to the watch's. The engine exists before the sampler, so it asks for that late. */
@@ -17,7 +17,7 @@ export const withRemediesOf = (sampler: () => Sampler, watch: WatchPort): WatchP
   remedyOf: (target, code) => watch.remedyOf?.(target, code) ?? sampler().remedyOf(target, code),
 });
 
-export function composeSampler(
+export function wireSampler(
   context: DaemonContext,
   drivers: Drivers,
   engine: EngineApi,
@@ -69,7 +69,7 @@ export function composeSampler(
       ...containers,
       troubleOf: (target, isSettled) => readProject(target, isSettled).then((found) => found && troubleOf(found)),
     },
-    machines: composeMachineMeters(context, drivers),
+    machines: wireMachineMeters(context, drivers),
     store: drivers.usage,
     onFault: (err) => log.warn({ err, part: 'usage' }, 'a service was not measured'),
   });

@@ -29,38 +29,38 @@ import { listenForRole } from '../access/sockets.ts';
 import { TenantSockets } from '../access/tenants/sockets.ts';
 import { OpenAdoptions } from '../apps/adopt/open.ts';
 import { Rehearsed } from '../apps/adopt/rehearsed.ts';
-import { composeCertificates } from '../apps/certificates/compose.ts';
+import { wireCertificates } from '../apps/certificates/wiring.ts';
 import { previewSlot } from '../apps/previews/slot.ts';
 import { projectReader } from '../apps/project-views.ts';
-import { endingParts } from '../apps/removal/compose.ts';
 import { createRemoval } from '../apps/removal/port.ts';
 import { releaseIfDown } from '../apps/removal/release-state.ts';
-import { composeSleep } from '../apps/sleep/compose.ts';
+import { endingParts } from '../apps/removal/wiring.ts';
+import { wireSleep } from '../apps/sleep/wiring.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
-import { composeBackups } from '../data/backups/compose.ts';
+import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
 import { projectWriteNotes, writeChecks, writeNotes } from '../data/writes.ts';
 import { followTags } from '../deploy/followed-tags/wiring.ts';
-import { composeForge } from '../deploy/forge/compose.ts';
+import { wireForge } from '../deploy/forge/wiring.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
-import { composePolling } from '../deploy/polling/compose.ts';
+import { wirePolling } from '../deploy/polling/wiring.ts';
 import { revocationFiles } from '../deploy/revocations.ts';
 import { triedCommits } from '../deploy/tried-commits.ts';
-import { composeWatching, type DaemonWatches } from '../deploy/watch/compose.ts';
+import { type DaemonWatches, wireWatching } from '../deploy/watch/wiring.ts';
 import { Agents } from '../hosts/machines/agents.ts';
-import { machineParts } from '../hosts/machines/compose.ts';
 import { fleetContainers } from '../hosts/machines/containers.ts';
 import { machinePorts } from '../hosts/machines/engine-ports.ts';
+import { machineParts } from '../hosts/machines/wiring.ts';
 import { ServiceMoves } from '../hosts/move/moves.ts';
 import { RegionSlot } from '../hosts/region/slot.ts';
-import { composeNotify, type Notify } from '../monitoring/notify/compose.ts';
 import { checkSecrets } from '../monitoring/notify/notifiers.ts';
+import { type Notify, wireNotify } from '../monitoring/notify/wiring.ts';
 import { observerKeeper } from '../monitoring/observer/deployer.ts';
 import { selfConnection, withConnection } from '../monitoring/observer/self-connection.ts';
 import { productionChecks } from '../monitoring/production-checks.ts';
-import { composeTelemetry } from '../monitoring/telemetry/compose.ts';
-import { composeSampler, withRemediesOf } from '../monitoring/usage/compose.ts';
+import { wireTelemetry } from '../monitoring/telemetry/wiring.ts';
 import type { Sampler } from '../monitoring/usage/sampler.ts';
+import { wireSampler, withRemediesOf } from '../monitoring/usage/wiring.ts';
 import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
@@ -76,7 +76,7 @@ export interface Daemon {
 }
 
 /** Connects the drivers, the engine and the API. Nothing here decides anything. `exit` ends the daemon. */
-export async function compose(context: DaemonContext, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
+export async function wireDaemon(context: DaemonContext, exit: () => void = () => undefined): Promise<Outcome<Daemon>> {
   const secrets = await checkSecrets(context.fleet.last.fleet.notify, context.machine.user.uid);
   if (!secrets.ok) return secrets;
   // Open before the drivers, so that the agents have reconnected by the time the engine needs them.
@@ -112,8 +112,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   const bucket = await openBucketKnowledge(context);
   const { isRestoredElsewhere } = bucket;
   const freeze = withBootWait(await stops(context, () => bindings.missing), bucket.watch, context);
-  const sleep = composeSleep(context, drivers, freeze, () => engine);
-  const watching: DaemonWatches = composeWatching(
+  const sleep = wireSleep(context, drivers, freeze, () => engine);
+  const watching: DaemonWatches = wireWatching(
     context,
     drivers,
     () => served,
@@ -132,11 +132,11 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
   ).then((made) => drivers.moves.guard(made));
   const moves = new ServiceMoves({ context, drivers, engine });
   const events = new EventLog(context.machine.ids.fresh('life'));
-  const certificates = composeCertificates(context, drivers, engine);
+  const certificates = wireCertificates(context, drivers, engine);
   const targets = (): Promise<ReadTarget[]> => readTargets(served);
   const listMachines = () => served.machines?.list();
-  const sampler: Sampler = composeSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
-  const telemetry = composeTelemetry(context, {
+  const sampler: Sampler = wireSampler(context, drivers, engine, sleep, (target) => watching.isActing(target));
+  const telemetry = wireTelemetry(context, {
     ...drivers,
     sampler,
     attendant: drivers.hosts.local.attendant,
@@ -156,8 +156,8 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
     log: (text, refusal) => context.log.info({ part: 'observer', refusal }, text),
   });
   const tried = triedCommits(context.store, engine);
-  const notify: Notify = await composeNotify(context, drivers, engine, tried);
-  const backups = composeBackups(context, drivers, engine, sleep, bucket);
+  const notify: Notify = await wireNotify(context, drivers, engine, tried);
+  const backups = wireBackups(context, drivers, engine, sleep, bucket);
   const bindings: BindingWatch = new BindingWatch(context, engine);
   const ending = endingParts({ isRestoredElsewhere, context, drivers, engine, keeper, region, exit });
   const release = (target: string): Promise<void> =>
@@ -165,9 +165,9 @@ export async function compose(context: DaemonContext, exit: () => void = () => u
       if (!(err instanceof MachineSilent)) context.log.warn({ err, target }, 'the state could not be closed');
     });
   drivers.agents.onChange(() => drivers.routeSettings.sendMissed());
-  const polling = composePolling(context, drivers, () => served, watching.retryOf);
+  const polling = wirePolling(context, drivers, () => served, watching.retryOf);
   const tags = await followTags(context, drivers, () => served, notify);
-  const forge = composeForge(context, engine, tried);
+  const forge = wireForge(context, engine, tried);
   forge.onHint((service) => polling.look(service));
   const previews = previewSlot({ context, drivers }, () => served);
   engine.subscribe((event) => {

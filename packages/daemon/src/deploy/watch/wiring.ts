@@ -26,7 +26,7 @@ export interface DaemonWatches {
 
 /** Watches deployments after their end, and the machines' disks and memory.
  * `api` is asked at each use, because the API shows the watches. */
-export function composeWatching(
+export function wireWatching(
   context: DaemonContext,
   drivers: Drivers,
   api: () => ApiParts,

@@ -63,7 +63,7 @@ const noFleet = (): never => {
 };
 
 /** Opens the host, serves it behind the authorizer, and takes over the programs that run. */
-export async function composeAgent(home: AgentHome, { enrolment, keyring, key, log }: Standing) {
+export async function wireAgent(home: AgentHome, { enrolment, keyring, key, log }: Standing) {
   const { config, directories, system, environment, clock, timers, ids } = home;
   const { fleet, machine } = enrolment;
   const received = receiveSecrets(key);

@@ -22,7 +22,7 @@ const REMEDIES = {
 };
 
 /** Metrics and traces, by the `[telemetry]` that fleet.toml had at the daemon's start. */
-export function composeTelemetry(
+export function wireTelemetry(
   { fleet, machine, log }: DaemonContext,
   sources: MetricSources & { readonly engine: Pick<EngineApi, 'transaction'> },
 ): Telemetry {

@@ -22,7 +22,7 @@ interface OffsiteDeps extends Pick<Drivers, 'hosts' | 'source'>, BucketKnowledge
   readonly prune: (target: string, newest: string) => Promise<void>;
 }
 
-export function composeOffsite(
+export function wireOffsite(
   context: DaemonContext,
   { keeper, hosts, source, look, prune, watch, lastSeen, isRestoredElsewhere }: OffsiteDeps,
   engine: Pick<EngineApi, 'reportBackups'>,

@@ -21,7 +21,7 @@ export interface DaemonSleep extends SleepParts, Pick<Sleeper, 'start' | 'stop' 
 }
 
 /** `engine` is asked at each use, because the engine needs the port. */
-export function composeSleep(
+export function wireSleep(
   { fleet, store, machine, log }: DaemonContext,
   { hosts, routeSettings }: Drivers,
   stops: Pick<FreezePort, 'readHold'>,
