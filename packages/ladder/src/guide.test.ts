@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const repository = fileURLToPath(new URL('../../../', import.meta.url));
 
 test('the program of the guide compiles and runs', async () => {
-  const guide = readFileSync(join(repository, 'packages/ladder/README.md'), 'utf8');
+  const guide = readFileSync(join(repository, 'docs/reference/ladder-library.md'), 'utf8');
   const program = /## Building on it[^]*?```ts\n([^]*?)```/.exec(guide)?.[1] ?? '';
   const root = mkdtempSync(join(tmpdir(), 'idunn-guide-'));
   let made = root;
