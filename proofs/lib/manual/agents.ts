@@ -1,6 +1,7 @@
 import type { Chapter } from './step.ts';
 
 const page = 'docs/guides/machines.md';
+const BY_HAND = 'docs/guides/manual-agent.md';
 const AGENT = '/home/raven/idunn-agent';
 
 const FILES = `
@@ -8,7 +9,7 @@ git init --quiet --initial-branch=main /srv/src/files; cd /srv/src/files; mkdir 
 page_block guides/health.md ThreadingHTTPServer > app/serve.py
 page_block guides/health.md 'target = "files"' | sed 's/^routed = true/routed = false/' > $recipe
 commit
-page_block guides/machines.md 'node = "raven"' |
+page_block guides/manual-agent.md 'node = "raven"' |
   sed -E "s|https://git.example.org/files.git|$PWD|; s|[0-9a-f]{40}|$(git rev-parse HEAD)|" > $bindings/files.toml`;
 
 /** A unit that agent.toml replaces refuses the plan until it is off. `doctor` names a misspelt one. */
@@ -24,30 +25,31 @@ sed -i 's/odl.service/old.service/' ${AGENT}/agent.toml; idunn plan files; as_ra
 /** A machine with an agent, from its invitation to its removal. */
 export const agents: Chapter = [
   {
-    page,
+    page: BY_HAND,
     begins: 'idunn machine agent',
     directory: '/home/raven',
     before: `useradd --create-home raven; ip address add 10.8.0.1/32 dev lo; idunn setup --yes
-      page_block guides/machines.md '[machines]' >> /etc/idunn/fleet.toml`,
+      page_block guides/manual-agent.md '[machines]' >> /etc/idunn/fleet.toml`,
     fill: { 'machine add raven': 'machine add raven | tee /tmp/invitation' },
     shows: /join ws:\/\/10\.8\.0\.1:7443 --code/,
   },
   {
-    page,
+    page: BY_HAND,
     begins: 'node idunn-agent join',
-    before: `page_block guides/machines.md idunn.agent/v1 > ${AGENT}/agent.toml; chown -R raven: ${AGENT}
+    before: `page_block guides/manual-agent.md idunn.agent/v1 > ${AGENT}/agent.toml; chown -R raven: ${AGENT}
       loginctl enable-linger raven`,
     fill: { 'node idunn-agent': 'as_raven node idunn-agent', CODE: `$(sed -n 's/.* --code //p' /tmp/invitation)` },
     after: 'eventually "idunn machine list | grep attached"',
   },
   {
-    page,
+    page: BY_HAND,
     begins: 'idunn up files',
     before: FILES,
     fill: { 'up files': 'up files --plain --timeout 60' },
     shows: /admitted: files[^]*raven +\S+ attached .* 1 target/,
     after: REPLACED,
   },
+  { page: 'docs/guides/second-machine.md', begins: 'idunn machine list', shows: /raven +\S+ attached/ },
   {
     page,
     begins: 'idunn status files',
@@ -57,7 +59,7 @@ export const agents: Chapter = [
     after: `as_raven node idunn-agent install; eventually 'status_has "files .* healthy .* pid $(cat /tmp/pid) "'`,
   },
   {
-    page,
+    page: 'docs/guides/move-service.md',
     begins: 'idunn move files',
     before: 'eventually "idunn machine list | grep attached"',
     fill: { 'files local': 'files local --yes' },

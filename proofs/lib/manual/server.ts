@@ -84,6 +84,14 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
       printf 'schema = "idunn.fleet/v1"\\nid = "other"\\n' > /etc/idunn/fleet.toml`,
     after: 'has_note 8100 mended',
   },
+  { page: 'docs/guides/troubleshooting.md', begins: 'idunn status', shows: /could be lost: everything/ },
+  { page: 'docs/guides/new-service.md', begins: 'idunn status', shows: /notes .*healthy/ },
+  {
+    page: 'docs/guides/terminal.md',
+    begins: 'idunn exec notes',
+    answers: { '$ ': 'echo exit' },
+    shows: /A shell beside notes/,
+  },
   {
     page: 'docs/guides/remote.md',
     begins: 'idunn --host',
