@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { code, type Key, keysOf, type Schema } from './reference-keys.ts';
+import { type Key, keysOf, type Schema } from './reference-keys.ts';
 
-/** What scripts/meanings says of one file: the top of its page, and a text for each key. */
+/** What scripts/meanings says of one file: its introduction, and a text for each key. */
 export interface Meanings {
   readonly introduction: string;
   readonly byKey: ReadonlyMap<string, string>;
@@ -28,15 +28,5 @@ const LEFT_OUT: Readonly<Record<string, RegExp>> = {
 export const listedKeys = (file: string, schema: Schema = {}): readonly Key[] =>
   keysOf(schema).filter(({ path }) => !LEFT_OUT[file]?.test(path));
 
-const isBelow = (path: string, table: string): boolean => path.startsWith(`${table}.`) || path.startsWith(`${table}[`);
-
-/** The keys that have no meaning of their own, and that the meaning of no table above them names. */
-export function unexplained(paths: readonly string[], byKey: Meanings['byKey']): readonly string[] {
-  const leaves = paths.filter((path) => !paths.some((other) => isBelow(other, path)));
-  return leaves
-    .map((path) => path.replace(/\.NAME$/, ''))
-    .filter((path) => {
-      const name = code(path.replace(/.*\./, ''));
-      return !byKey.has(path) && ![...byKey].some(([table, text]) => isBelow(path, table) && text.includes(name));
-    });
-}
+/** The meanings of a published schema, such as `ladder-v1.json`, go by its name without the version. */
+export const withoutVersion = (file: string): string => file.replace(/-v\d.*/, '');

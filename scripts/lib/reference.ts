@@ -2,8 +2,8 @@ import { type Command, commandLine } from '../../tests/house/lib/surface/command
 import { fileSchemas, imported } from '../../tests/house/lib/surface/files.ts';
 import { apiSections } from './reference-api.ts';
 import { combinationSections } from './reference-combinations.ts';
-import { code, type Key, keysOf, type Schema, table } from './reference-keys.ts';
-import { listedKeys, type Meanings, meaningsOf } from './reference-meanings.ts';
+import { code, type Key, type Schema, table } from './reference-keys.ts';
+import { listedKeys, type Meanings, meaningsOf, withoutVersion } from './reference-meanings.ts';
 
 const NOTATION = `\`NAME\` is a name that you choose, and \`[]\` an item of a list.
 A required key of an optional table is required once the table is there.
@@ -17,23 +17,22 @@ function fileSections(keys: readonly Key[], byKey: Meanings['byKey'], heading: s
   const groups = Map.groupBy(keys, ({ path }) => /^[^.[]+/.exec(path)?.[0]);
   const plain = [...groups.values()].filter((group) => group.length === 1).flat();
   const tables = [...groups].filter(([, group]) => group.length > 1);
-  const rowsOf = (group: readonly Key[], explainedAbove?: string): string =>
+  const rowsOf = (group: readonly Key[]): string =>
     table(
       ['key', 'meaning', 'type', 'default', 'limits'],
-      group.map(({ path, type, otherwise, limits }) => {
-        const meaning = path === explainedAbove ? '' : (byKey.get(path) ?? '');
-        return [code(path), meaning, type, otherwise, limits];
-      }),
+      group.map(({ path, type, otherwise, limits }) => [code(path), byKey.get(path) ?? '', type, otherwise, limits]),
     );
-  return [
-    rowsOf(plain),
-    ...tables.flatMap(([name = '', group]) => [`${heading} ${code(name)}`, byKey.get(name) ?? '', rowsOf(group, name)]),
-  ].filter((part) => part !== '');
+  return [rowsOf(plain), ...tables.flatMap(([name = '', group]) => [`${heading} ${code(name)}`, rowsOf(group)])];
 }
 
 function filePage(file: string, schema: Schema | undefined): string {
   const { introduction, byKey } = meaningsOf(file);
   return page(introduction, '## Keys', NOTATION, ...fileSections(listedKeys(file, schema), byKey, '###'));
+}
+
+function ladderSections(file: string, schema: Schema | undefined): readonly string[] {
+  const { introduction, byKey } = meaningsOf(file);
+  return [`## The ${file} file`, introduction, ...fileSections(listedKeys(file, schema), byKey, `### ${file}:`)];
 }
 
 const prose = (text: string): string => text.replace(/[<*_[\\]/g, '\\$&').replace(/(?<![\w`-])--[a-z][\w-]*/g, code);
@@ -63,7 +62,7 @@ function commandSections(command: Command, above: readonly string[]): readonly s
 
 /** Each page of docs/reference by its path, from the definitions that the product itself reads. */
 export async function referencePages(): Promise<Readonly<Record<string, string>>> {
-  const { recipe, binding, fleet, policy, agent, places, ...published } = await fileSchemas();
+  const { recipe, binding, fleet, policy, agent, 'ladder-v1.json': ladder, places, ...published } = await fileSchemas();
   const idunn = await commandLine();
   const addHost = await imported<(command: Command, environment: object) => void>(
     'cli/src/remote/program.ts',
@@ -71,11 +70,10 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
   );
   addHost(idunn, { argv: [] });
   (await imported<(command: Command) => void>('cli/src/program/tenant.ts', 'socketOption'))(idunn);
-  const ladder = meaningsOf('ladder');
-  const ladderFiles = Object.entries({ ...published, places: places ?? {} }).flatMap(([name, schema]) => [
-    `## The ${name.replace(/-v\d.*/, '')} file`,
-    ...fileSections(keysOf(schema), ladder.byKey, `### ${name.replace(/-v\d.*/, '')}:`),
-  ]);
+  // The two files that people write come first.
+  const ladderFiles = Object.entries({ ladder, places, ...published }).flatMap(([file, schema]) =>
+    ladderSections(withoutVersion(file), schema),
+  );
   return {
     'docs/reference/recipe.md': filePage('recipe', recipe),
     'docs/reference/binding.md': filePage('binding', binding),
@@ -83,7 +81,12 @@ export async function referencePages(): Promise<Readonly<Record<string, string>>
     'docs/reference/policy.md': filePage('policy', policy),
     'docs/reference/agent.md': filePage('agent', agent),
     'docs/reference/combinations.md': page('# Which features combine', ...combinationSections()),
-    'docs/reference/ladder.md': page(ladder.introduction, NOTATION, ...ladderFiles),
+    'docs/reference/ladder.md': page(
+      "# The ladder's files",
+      '[The guide](../guides/ladder-files.md) shows how to set up a ladder.',
+      NOTATION,
+      ...ladderFiles,
+    ),
     'docs/reference/api.md': page(
       '# The HTTP API',
       '[JSON output and the API](json.md#the-api) says how to reach it, and what the fields of the answers mean. ' +

@@ -2,28 +2,28 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { listedKeys, meaningsOf, unexplained } from '../../scripts/lib/reference-meanings.ts';
+import { listedKeys, meaningsOf, withoutVersion } from '../../scripts/lib/reference-meanings.ts';
 import { ROOT } from './lib/repository.ts';
 import { fileSchemas } from './lib/surface/files.ts';
 
-test('every key of the files that people write has a meaning, and every meaning a key', async () => {
-  const schemas = await fileSchemas();
-  for (const page of ['recipe', 'binding', 'fleet', 'policy', 'agent', 'ladder']) {
-    const files = page === 'ladder' ? ['ladder-v1.json', 'places'] : [page];
-    const paths = files.flatMap((file) => listedKeys(file, schemas[file]).map(({ path }) => path));
-    const { byKey } = meaningsOf(page);
+test('every key and table of every file has a meaning of its own, and every meaning has a key', async () => {
+  for (const [file, schema] of Object.entries(await fileSchemas())) {
+    const paths = listedKeys(file, schema).map(({ path }) => path);
+    const { byKey } = meaningsOf(withoutVersion(file));
+    const unexplained = paths.filter((path) => !byKey.has(path));
     const stale = [...byKey.keys()].filter((path) => !paths.includes(path));
-    assert.deepEqual({ page, unexplained: unexplained(paths, byKey), stale }, { page, unexplained: [], stale: [] });
+    assert.deepEqual({ file, unexplained, stale }, { file, unexplained: [], stale: [] });
   }
 });
 
-test('a key that the meanings leave out, or name only under another table, is seen', () => {
-  const byKey = new Map([
-    ['route', 'It has a `name`.'],
-    ['slots', 'Each has a `key`.'],
-  ]);
-  const paths = ['route', 'route.name', 'route.tls[].key', 'slots.NAME.path'];
-  assert.deepEqual(unexplained(paths, byKey), ['route.tls[].key', 'slots.NAME.path']);
+test('the references of the recipe and the binding begin with fifteen usual keys that exist', () => {
+  for (const file of ['recipe', 'binding']) {
+    const { introduction, byKey } = meaningsOf(file);
+    const firstSection = introduction.split('\n## ')[1] ?? '';
+    const usual = [...new Set(firstSection.match(/(?<=^\| `)[^`]+/gm))];
+    const unknown = usual.filter((path) => !byKey.has(path));
+    assert.deepEqual({ file, count: usual.length, unknown }, { file, count: 15, unknown: [] });
+  }
 });
 
 test('the figures of the README are those of the benchmark', () => {

@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fencesOf } from '../../proofs/lib/manual/blocks.ts';
+import { fencesOf, ROOT } from '../../proofs/lib/manual/blocks.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
 const MAX_GUIDE_WORDS = 900;
 
 const guides = globSync('docs/guides/*.md', { cwd: ROOT }).toSorted();
