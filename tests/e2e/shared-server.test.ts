@@ -107,7 +107,7 @@ test('a shared server', { skip: !IS_ROOT }, async (t) => {
       ID: createHash('sha256').update(activation).digest('hex').slice(0, 16),
       PORT: new URL(fleet.url).port,
     };
-    const page = readFileSync(new URL('../../packages/system/src/user/README.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../docs/reference/users.md', import.meta.url), 'utf8');
     const rows = [...page.matchAll(/^\| [^|]+ \| `([A-Z]+\S*)` \| (\S+) \| (\S+) \| (\S+) \|$/gm)];
     const paths = rows.map(([, path = '']) => path.replaceAll(/[A-Z]+/g, (name) => names[name] ?? name));
     const reach = (user: { uid: number; gid: number }) =>

@@ -37,6 +37,25 @@ export const OWN_TOOLS: readonly (Listed & { readonly by: string })[] = [
 
 /** Blocks that no test runs. Keep them few. */
 export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
+  { page: 'docs/guides/compose-apps.md', begins: 'idunn up', because: 'tests/e2e/compose-file.test.ts does the same' },
+  { page: 'docs/guides/compose-databases.md', begins: 'idunn up', because: 'the proof compose-life does the same' },
+  { page: 'docs/guides/compose-move.md', begins: 'idunn up', because: 'it needs a running Compose project' },
+  {
+    page: 'docs/guides/compose-previews.md',
+    begins: 'idunn preview up',
+    because: 'tests/e2e/compose-preview.test.ts does the same',
+  },
+  { page: 'docs/guides/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
+  { page: 'docs/guides/containers.md', begins: 'idunn up', because: 'tests/e2e/image-source.test.ts does the same' },
+  { page: 'docs/guides/contracts.md', begins: 'idunn up', because: 'it needs oasdiff' },
+  { page: 'docs/guides/health.md', begins: 'idunn up', because: 'the proof grow does the same' },
+  { page: 'docs/guides/ladder.md', begins: 'idunn ladder promote', because: 'the proof grow does the same' },
+  {
+    page: 'docs/guides/ladder-files.md',
+    begins: 'idunn ladder check',
+    because: 'packages/cli/src/ladder/ladder.test.ts does the same with other files',
+  },
   { page: 'docs/guides/dependencies.md', begins: 'idunn add', because: 'it downloads its servers' },
   {
     page: 'docs/guides/translate-compose.md',

@@ -15,6 +15,7 @@ export const operation: Chapter = [
     before: 'idunn setup --yes; described ghostlight 8080; idunn up',
     shows: /release day/,
   },
+  { page: 'docs/guides/embedding.md', begins: 'idunn status', shows: /epoch \d+, held by \w+/ },
   {
     page: 'docs/guides/operating.md',
     begins: 'idunn history',
@@ -98,7 +99,11 @@ export const shop: Chapter = [
     answers: { DATABASE_URL: 'echo hunter2hunter2' },
     shows: /^(?![^]*hunter2)[^]*shop is live at/,
   },
-  { page: 'docs/guides/jobs.md', begins: 'idunn job list', shows: /nightly[^]*nothing to clear/ },
+  {
+    page: 'docs/guides/jobs.md',
+    begins: 'idunn job list',
+    shows: /nightly is recorded as[^]*nightly succeeded after[^]*nothing to clear/,
+  },
   {
     page: 'docs/guides/logs.md',
     begins: 'idunn logs',
@@ -199,7 +204,7 @@ export const names: Chapter = [
     begins: 'idunn certificate list',
     before: `idunn setup --yes; cat /root/manual/acme.toml >> /etc/idunn/fleet.toml
       repository shop; idunn init --domain shop.example.org; commit; idunn up`,
-    shows: /shop\.example\.org/,
+    shows: /Ordering a certificate for[^]*shop\.example\.org has a certificate until/,
     after: 'curl -ksSv https://shop.example.org 2>&1 | grep "issuer:.*Pebble"',
   },
   { page: 'docs/guides/proxies.md', begins: 'mkdir -p /etc/haproxy', after: 'test -S /run/haproxy-master.sock' },

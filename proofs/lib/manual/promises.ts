@@ -33,7 +33,7 @@ export const promises: Chapter = [
     after: HEALTHY,
   },
   { page, begins: 'idunn plan', shows: /^what to do: /m },
-  { page: 'docs/guides/dashboard.md', begins: 'idunn open', shows: /http:\/\/\S+:\d+\/\S+/ },
+  { page: 'docs/guides/dashboard.md', begins: 'idunn open', shows: /http:\/\/\S+:\d+\/\S+[^]*The link logs in once/ },
   {
     page: 'docs/guides/dashboard.md',
     begins: 'idunn session list',

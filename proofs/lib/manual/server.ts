@@ -32,6 +32,7 @@ database.execute("INSERT INTO notes (text) VALUES (?)", ["mended"])' > scripts/m
     shows: /-rw.* \/srv\/notes\/notes\.db/,
     after: 'grep "buy apples" notes.sql; has_note 8100 mended',
   },
+  { page: 'docs/guides/isolation.md', begins: 'idunn exec notes', shows: /idunn-notes idunn-notes .*notes\.db/ },
   { page: 'docs/guides/backups.md', begins: 'idunn backup notes', after: 'has_note 8100 mended' },
   {
     page: 'docs/guides/backups.md',
