@@ -2,7 +2,8 @@ import type { RouteContract } from '@idunn/config';
 import { type Outcome, type Refusal, refusal } from '@idunn/kernel';
 import { clashes, placesOf } from './model/place.ts';
 import { Listeners } from './proxy/listeners.ts';
-import type { LiveRoute, RouteSurroundings } from './proxy/route.ts';
+import type { LiveRoute } from './proxy/route.ts';
+import type { RouteSurroundings } from './proxy/route-surroundings.ts';
 import type { Inheritance } from './succession/inheritance.ts';
 import { Certificates } from './tls/certificates.ts';
 

@@ -1,6 +1,6 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
-import type { HoldOptions, QuiesceOptions, RouteEvent, RouteMember, RouteState, Staged, Tally } from '@idunn/authority';
+import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authority';
 import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers, Turns } from '@idunn/kernel';
 import { AccessLog } from './access/access-log.ts';
 import { LIMITS } from './limits.ts';
@@ -12,14 +12,13 @@ import { decidePublish, decideStage, type MemberProcess, type Snapshot, type Sta
 import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
-import type { RouteMetrics, SwitchReport } from './proxy/route-counts.ts';
+import type { RouteMetrics } from './proxy/route-counts.ts';
 import { SettingsCache } from './proxy/settings-cache.ts';
-import type { ShareRequest } from './proxy/share.ts';
-import { observeStream } from './proxy/stream-observation.ts';
 import { Membership } from './region/membership.ts';
 import type { StampHeard } from './region/schema.ts';
 import { faultOf, openState, type StatePersister } from './state/persister.ts';
 import { type Inheritance, NOTHING_INHERITED } from './succession/inheritance.ts';
+import { TrafficControl } from './traffic-control.ts';
 
 export interface RouterOptions {
   readonly fleet: string;
@@ -57,6 +56,7 @@ export class Router {
   readonly #routes = new Map<string, LiveRoute>();
   /** Removed routes that still have requests or streams open to their members. */
   readonly #leaving = new Set<LiveRoute>();
+  readonly traffic = new TrafficControl(this.#routes, this.#leaving);
   readonly #turns = new Turns();
   readonly #subscribers = new Set<(event: RouteEvent | StampHeard) => void>();
   #generationFloor = 0;
@@ -202,7 +202,7 @@ export class Router {
     const faults = route.faults.lately;
     const { listen, protocol, names, prefixes } = contract;
     const certificates = this.#places.certificates.states(contract);
-    const state = { route: name, generation, listen, protocol, names, certificates, members: route.readMembers() };
+    const state = { route: name, generation, listen, protocol, names, certificates, members: route.members.read() };
     return ok({ ...state, ...(prefixes === undefined ? {} : { prefixes }), ...(faults === 0 ? {} : { faults }) });
   }
 
@@ -219,27 +219,6 @@ export class Router {
     for (const route of this.#routes.values()) route.identify(processes);
     const fault = await this.#persist();
     return fault === null ? ok('identified') : refused(fault);
-  }
-
-  hold(name: string, termMs: number, options?: HoldOptions): Outcome<'held'> {
-    const route = this.#routes.get(name);
-    if (route === undefined || route.served === null) return unknownRoute(name);
-    route.hold(termMs, options);
-    return ok('held');
-  }
-
-  quiesce(name: string, options: QuiesceOptions): number | null {
-    return this.#routes.get(name)?.quiesce(options) ?? null;
-  }
-
-  release(name: string): Outcome<'released'> {
-    this.#routes.get(name)?.release();
-    return ok('released');
-  }
-
-  connectAhead(name: string): Outcome<'connecting'> {
-    this.#routes.get(name)?.connectAhead();
-    return ok('connecting');
   }
 
   /** Durably forgets the route, then stops listening. Removing a route that does not exist succeeds. */
@@ -268,57 +247,8 @@ export class Router {
     });
   }
 
-  /** Requests open towards the incarnation; `null` without such a route. */
-  open(name: string, incarnation: string): number | null {
-    const routes = this.#named(name);
-    return routes.length === 0 ? null : routes.reduce((sum, route) => sum + route.open(incarnation), 0);
-  }
-
-  drain(name: string, incarnation: string, withinMs: number): number | null {
-    const routes = this.#named(name);
-    return routes.length === 0 ? null : routes.reduce((sum, route) => sum + route.drain(incarnation, withinMs), 0);
-  }
-
-  share(name: string, order: ShareRequest | null): Outcome<'shared'> {
-    const route = this.#routes.get(name);
-    if (order === null) route?.share.end();
-    else if (route === undefined || route.served === null) return unknownRoute(name);
-    else if (route.edge === null) route.share.set(order);
-    else return refused(refusal('route-cannot-share', `Route ${name} belongs to a region.`));
-    return ok('shared');
-  }
-
-  tally(name: string): Tally | null {
-    return this.#routes.get(name)?.share.tally() ?? null;
-  }
-
-  shun(name: string, activations: readonly string[]): Outcome<'shunned'> {
-    this.#routes.get(name)?.shun(activations);
-    return ok('shunned');
-  }
-
-  /** With `withinMs`, reports only a switch that began within that time. */
-  switchReport(name: string, withinMs?: number): SwitchReport | null {
-    const route = this.#routes.get(name);
-    if (route === undefined) return null;
-    const agoMs = route.clock.monotonicMs() - (route.counts.switchBeganMs ?? Number.NEGATIVE_INFINITY);
-    return withinMs !== undefined && agoMs > withinMs ? null : route.counts.report();
-  }
-
-  openOlderThan(name: string, ageMs: number): number | null {
-    return this.#routes.get(name)?.olderThan(ageMs).length ?? null;
-  }
-
   expectObservation(route: string, nonce: string): Outcome<'registered'> {
     return this.#observations.register(route, nonce);
-  }
-
-  /** Connects through the route's own listener, and returns the member that the connection reached. */
-  async observeStream(name: string): Promise<Outcome<RouteMember | null>> {
-    const route = this.#routes.get(name);
-    const contract = route?.served?.contract;
-    if (route === undefined || contract === undefined) return unknownRoute(name);
-    return ok(await observeStream(contract, route.streams, this.#options.timers));
   }
 
   /** Rereads every certificate file. `read` reports a faulty one, and the previous pair keeps serving. */
@@ -422,10 +352,6 @@ export class Router {
     });
   }
 
-  #named(name: string): readonly LiveRoute[] {
-    return [...new Set([...this.#leaving, ...this.#routes.values()])].filter((route) => route.name === name);
-  }
-
   #routeOfStage(stage: string): LiveRoute | undefined {
     for (const route of this.#routes.values()) {
       if (route.staged?.stage === stage || route.served?.stage === stage) return route;
@@ -460,6 +386,3 @@ export class Router {
 
 const unknownStage = (staged: Staged): Outcome<never> =>
   refused(refusal('route-stage-unknown', `${staged.stage} (generation ${staged.generation}) is not staged.`));
-
-const unknownRoute = (name: string): Outcome<never> =>
-  refused(refusal('route-unknown', `The router serves no route ${name}.`));

@@ -29,6 +29,7 @@ export * from './people.ts';
 export * from './plan.ts';
 export * from './postgres.ts';
 export * from './previews.ts';
+export { presenceState } from './process-status.ts';
 export * from './project-files.ts';
 export * from './project-settings.ts';
 export * from './project-status.ts';

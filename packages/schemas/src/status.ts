@@ -6,6 +6,7 @@ import { dependencyStatus } from './graph.ts';
 import { jobStatus } from './job.ts';
 import { machineAnswer, targetMachine } from './machine.ts';
 import { possibleLoss } from './offsite.ts';
+import { admitted, continuity, incarnation, pods, presenceState, replica } from './process-status.ts';
 import { projectStatus } from './project-status.ts';
 import { regionAnswer } from './region.ts';
 import { staged } from './rollout.ts';
@@ -15,35 +16,6 @@ import { staticStatus } from './site.ts';
 import { migrationAnswer } from './transaction.ts';
 import { usageFigures } from './usage.ts';
 import { deploymentWatch } from './watch.ts';
-
-export const presenceState = z.enum(['warming', 'active', 'degraded', 'failed']);
-
-const incarnation = z.object({
-  incarnation: incarnationKey,
-  role: z.enum(['admitted', 'candidate', 'draining']),
-  /** Where the target has several. */
-  replica: z.exactOptional(z.int()),
-  expected: z.object({
-    release: z.string(),
-    build: z.string(),
-    revision: z.string(),
-    dependencies: z.exactOptional(z.array(dependencyStatus.omit({ address: true, ready: true, because: true }))),
-  }),
-  activation: z.string().nullable(),
-  present: z
-    .object({
-      state: presenceState,
-      sequence: z.int(),
-      observedAt: instant,
-      /** False if the presence is older than its contract allows. A stale presence is ignored. */
-      fresh: z.boolean(),
-    })
-    .nullable(),
-  ready: z.object({ receipt: z.string(), observedAt: instant }).nullable(),
-  /** Required providers that are not Ready. With any, the receipt in `ready` does not make this one Ready. */
-  blockedBy: z.exactOptional(z.array(z.string())),
-  disagreements: z.array(z.object({ code: z.string(), detail: z.string() })),
-});
 
 const transaction = z.object({
   id: z.string(),
@@ -79,72 +51,6 @@ const incident = z.object({
 });
 
 const stop = z.object({ by: z.string(), reason: z.string(), since: instant, clearedBy: z.string() });
-
-const admitted = z
-  .object({
-    incarnation: incarnationKey,
-    release: z.string(),
-    build: z.string(),
-    revision: z.string(),
-    activation: z.string(),
-    processes: z.array(z.object({ pid: z.int() })),
-    /** On a host without pids, `processes` is empty, and this names what was seen running. */
-    instance: z.exactOptional(z.string()),
-    /** The recipe's additional processes. `detail` says how one exited, or why it cannot be observed. */
-    companions: z.exactOptional(
-      z.array(
-        z.object({
-          name: z.string(),
-          state: z.enum(['starting', 'running', 'ended', 'unknown']),
-          pid: z.int().nullable(),
-          restarts: z.int(),
-          detail: z.string().nullable(),
-        }),
-      ),
-    ),
-    /** Only for a Compose project. Its data and its backups name their code as `REVISION+MARK`. */
-    imagesMark: z.exactOptional(z.string()),
-    admittedAt: instant,
-  })
-  .nullable();
-
-const continuity = z.object({
-  streak: z.int(),
-  nextAttemptAt: instant.nullable(),
-  lastFailure: refusal.optional(),
-  outOfMemoryAt: instant.optional(),
-});
-
-const replica = z.object({
-  replica: z.int(),
-  /**
-   * `serving`: observed Ready and in the route. `unproven`: admitted, but not observed as serving. `missing`: not
-   * admitted.
-   */
-  state: z.enum(['serving', 'unproven', 'missing']),
-  admitted,
-  /** The phase of the replica's running transaction. */
-  phase: z.string().nullable(),
-  continuity,
-});
-
-const pods = z.object({
-  wanted: z.int(),
-  ready: z.int(),
-  /** Why Kubernetes cannot create a pod, such as a quota. */
-  reason: z.string().nullable(),
-  each: z.array(
-    z.object({
-      name: z.string(),
-      /** `null` until the pod is scheduled. */
-      node: z.string().nullable(),
-      ready: z.boolean(),
-      restarts: z.int(),
-      /** Why the pod is not ready, in the words of the scheduler or the kubelet. */
-      reason: z.string().nullable(),
-    }),
-  ),
-});
 
 export const targetStatus = z.object({
   target: z.string(),

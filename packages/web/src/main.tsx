@@ -1,4 +1,6 @@
 import './theme.css';
+import './components/controls.css';
+import './components/health.css';
 import { createRoot } from 'react-dom/client';
 import { nextTask } from './clock.ts';
 import { Account } from './login/account.tsx';

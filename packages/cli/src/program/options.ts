@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { digestName, operationName, reasonText, wholeNumber } from './arguments.ts';
+import { containerName, digestName, operationName, reasonText, wholeNumber } from './arguments.ts';
 import { withPreconditions } from './preconditions.ts';
 
 /** Receives a command's exit code. */
@@ -32,3 +32,6 @@ export const withCommandOptions = (command: Command): Command => withPreconditio
 
 export const allowBreakingOption = (): Option =>
   new Option('--allow-breaking <pair>', 'accept the one change of contracts that an error named').argParser(digestName);
+
+export const containerOption = (text: string): Option =>
+  new Option('--container <name>', text).argParser(containerName);

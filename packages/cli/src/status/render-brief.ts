@@ -9,8 +9,9 @@ import { printable } from '../render/print.ts';
 import { healthMark, type Style, signsOf } from '../render/style.ts';
 import { fit, table, widthOf } from '../render/table.ts';
 import { isWindowWait } from '../rollouts/render.ts';
-import { branchLines, fleetLines, isStopping, targetsHere } from './render.ts';
+import { fleetLines, targetsHere } from './render.ts';
 import { containerLines, unprotectedLines } from './render-containers.ts';
+import { branchLines, isStopping } from './render-target.ts';
 import { lastHourLines, lossLines, serverLines, writeLines } from './target-notes.ts';
 
 export interface BriefOptions {

@@ -7,7 +7,8 @@ import { duration } from '../render/format.ts';
 import { renderRefusal } from '../render/refusal.ts';
 import type { Style } from '../render/style.ts';
 import { renderRollout } from '../rollouts/render.ts';
-import { renderTarget, truthTable } from './render.ts';
+import { truthTable } from './render-incarnations.ts';
+import { renderTarget } from './render-target.ts';
 
 /** Everything about one id: its current state, then what was sealed and what runs. */
 export function renderInspect(answer: Inspect, nowMs: number, style: Style): string[] {

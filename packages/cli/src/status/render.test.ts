@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { Status, TargetHealth, TargetStatus } from '@idunn/client';
 import { reasonToLeave } from '@idunn/install/adopt';
 import { healthMark, styleOf } from '../render/style.ts';
-import { renderStatus, renderTarget } from './render.ts';
+import { renderStatus } from './render.ts';
+import { renderTarget } from './render-target.ts';
 
 const AT = '2026-11-30T00:00:00.000Z';
 const NOW = Date.parse('2026-11-30T00:00:05.000Z');

@@ -1,23 +1,5 @@
-import { join } from 'node:path';
-import {
-  createEngine,
-  createStops,
-  type EngineApi,
-  type FleetPorts,
-  type FreezePort,
-  type HomePort,
-  inSlices,
-  type MachinePorts,
-  MachineSilent,
-  makeStopDirectory,
-  type PolicyPort,
-  type RemovalPort,
-  standingStops,
-  targetOf,
-} from '@idunn/authority';
-import { chooseObserver } from '@idunn/drivers';
+import { type EngineApi, inSlices, MachineSilent, targetOf } from '@idunn/authority';
 import { type Outcome, ok } from '@idunn/kernel';
-import { createTrustJudge, uidOf } from '@idunn/release';
 import type { ApiParts } from '../access/api/deps.ts';
 import { EventLog } from '../access/api/event-log.ts';
 import { maintenanceRoute } from '../access/api/fleet-history-route.ts';
@@ -36,36 +18,32 @@ import { createRemoval } from '../apps/removal/port.ts';
 import { releaseIfDown } from '../apps/removal/release-state.ts';
 import { endingParts } from '../apps/removal/wiring.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
-import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
 import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
 import { projectWriteNotes, writeChecks, writeNotes } from '../data/writes.ts';
 import { followTags } from '../deploy/followed-tags/wiring.ts';
 import { wireForge } from '../deploy/forge/wiring.ts';
-import { probeExternal } from '../deploy/graph/probe.ts';
 import { wirePolling } from '../deploy/polling/wiring.ts';
-import { revocationFiles } from '../deploy/revocations.ts';
 import { triedCommits } from '../deploy/tried-commits.ts';
 import { type DaemonWatches, wireWatching } from '../deploy/watch/wiring.ts';
 import { Agents } from '../hosts/machines/agents.ts';
 import { fleetContainers } from '../hosts/machines/containers.ts';
-import { machinePorts } from '../hosts/machines/engine-ports.ts';
 import { machineParts } from '../hosts/machines/wiring.ts';
 import { ServiceMoves } from '../hosts/move/moves.ts';
 import { RegionSlot } from '../hosts/region/slot.ts';
 import { checkSecrets } from '../monitoring/notify/notifiers.ts';
 import { type Notify, wireNotify } from '../monitoring/notify/wiring.ts';
 import { observerKeeper } from '../monitoring/observer/deployer.ts';
-import { selfConnection, withConnection } from '../monitoring/observer/self-connection.ts';
+import { selfConnection } from '../monitoring/observer/self-connection.ts';
 import { productionChecks } from '../monitoring/production-checks.ts';
 import { wireTelemetry } from '../monitoring/telemetry/wiring.ts';
 import type { Sampler } from '../monitoring/usage/sampler.ts';
 import { wireSampler, withRemediesOf } from '../monitoring/usage/wiring.ts';
-import { type DaemonContext, OBSERVER_TARGET, observerStore } from './context.ts';
+import { type DaemonContext, OBSERVER_TARGET } from './context.ts';
 import { createDrivers, type Drivers } from './drivers.ts';
+import { wireEngine, wireStops } from './engine-wiring.ts';
 import { BindingWatch } from './fleet/binding-watch.ts';
 import { Policies } from './fleet/policies.ts';
-import { fullDisk } from './full-disk.ts';
 
 export interface Daemon {
   readonly parts: ApiParts;
@@ -111,7 +89,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
   const policies = new Policies(context);
   const bucket = await openBucketKnowledge(context);
   const { isRestoredElsewhere } = bucket;
-  const freeze = withBootWait(await stops(context, () => bindings.missing), bucket.watch, context);
+  const freeze = withBootWait(await wireStops(context, () => bindings.missing), bucket.watch, context);
   const sleep = wireSleep(context, drivers, freeze, () => engine);
   const watching: DaemonWatches = wireWatching(
     context,
@@ -119,7 +97,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     () => served,
     (id) => tried.of(id),
   );
-  const engine: EngineApi = await engineOver(
+  const engine: EngineApi = await wireEngine(
     context,
     drivers,
     rehearsed,
@@ -329,99 +307,4 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
       await context.store.close();
     },
   });
-}
-
-/** Creates the freeze and hold directories. A missing one counts as engaged. */
-async function stops(
-  { machine, fleet, directories, log }: DaemonContext,
-  unbound: () => Iterable<string>,
-): Promise<FreezePort> {
-  const { state } = directories;
-  for (const kind of ['freezes', 'holds']) {
-    const made = await makeStopDirectory(join(state, kind));
-    // The daemon starts anyway. Deployments or restarts then wait with an incident.
-    if (!made.ok) log.warn({ part: 'stops' }, made.refusal.reason);
-  }
-  const { uid, name: owner } = machine.user;
-  const standing = standingStops({
-    state,
-    uid,
-    uidOf,
-    owner,
-    targets: () => [OBSERVER_TARGET, ...fleet.last.targets, ...unbound()],
-    stewards: () =>
-      [...fleet.last.fleet.bindings].flatMap(
-        ([
-          target,
-          {
-            binding: { steward },
-          },
-        ]) => (steward === undefined ? [] : [{ target, steward }]),
-      ),
-  });
-  return { ...createStops({ state, uid, uidOf }), ...standing };
-}
-
-async function engineOver(
-  context: DaemonContext,
-  drivers: Drivers,
-  rehearsed: Rehearsed,
-  holdObserver: (activation: string) => void,
-  ports: Pick<FleetPorts, 'freeze' | 'sleep' | 'watch'>,
-  home: HomePort,
-  policies: PolicyPort,
-  notifies: () => boolean,
-  removal: RemovalPort,
-): Promise<EngineApi> {
-  const { machine, fleet, store } = context;
-  const { clock, timers, ids } = machine;
-  const { link, bootstrap } = drivers;
-  const choose = chooseObserver({ observerTarget: OBSERVER_TARGET, link, bootstrap });
-  const own = withConnection(choose(OBSERVER_TARGET), holdObserver);
-  drivers.hosts.local.channel.subscribe((event) => {
-    if (event.kind === 'presence') bootstrap.hear(event.presence);
-  });
-  const local: MachinePorts = {
-    ...drivers.hosts.local,
-    workload: rehearsed.over(drivers.hosts.local.workload),
-    removal,
-  };
-  return createEngine(
-    {
-      clock,
-      timers,
-      ids,
-      store,
-      ...machinePorts(context, drivers, local),
-      home,
-      policies,
-      trust: createTrustJudge(context.directories.releases, (target) => fleet.last.fleet.bindings.get(target)?.binding),
-      revocations: revocationFiles(context.directories.releases, (text) => context.log.warn({ part: 'engine' }, text)),
-      probe: probeExternal,
-      async fullDisk() {
-        const full = await fullDisk([...Object.values(context.directories), observerStore(context.directories)]);
-        if (full !== null && (await fullDisk([context.directories.cache])) !== null)
-          void drivers.hosts.local.release.freeCaches();
-        return full;
-      },
-      ...ports,
-      planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
-      observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
-      links: {
-        observer: link,
-        router: drivers.hosts.local.router.link,
-        attendant: drivers.hosts.local.attendant.link,
-        'file-server': drivers.hosts.local.fileServer.link,
-      },
-    },
-    {
-      fleet: fleet.last.fleet.id,
-      machine: machine.name,
-      observerTarget: OBSERVER_TARGET,
-      targets: () => [OBSERVER_TARGET].concat(fleet.last.targets.filter((target) => target !== OBSERVER_TARGET)),
-      notifies,
-      queueDepth: () => fleet.last.fleet.daemon.queueDepth,
-      onFault: (fault, target) => context.log.error({ err: fault, target }, 'the engine hit an internal error'),
-    },
-  );
 }

@@ -13,7 +13,8 @@ import type { Pair } from '../tls/pair.ts';
 import { wildcardOver } from '../tls/wildcards.ts';
 import { HttpListener } from './http-listener.ts';
 import { Names } from './names.ts';
-import type { LiveRoute, RouteSurroundings } from './route.ts';
+import type { LiveRoute } from './route.ts';
+import type { RouteSurroundings } from './route-surroundings.ts';
 import { StreamListener } from './stream-listener.ts';
 
 interface Bound {

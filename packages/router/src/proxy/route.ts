@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { HoldOptions, QuiesceOptions, RouteMember } from '@idunn/authority';
+import type { HoldOptions, QuiesceOptions } from '@idunn/authority';
 import type { RouteContract, RouteLimits } from '@idunn/config';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
@@ -7,21 +7,12 @@ import { LIMITS, WAKE_MS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
 import { nameOf } from '../model/place.ts';
 import type { Sleep } from '../model/route-settings.ts';
-import {
-  identified,
-  type MemberProcess,
-  type RouteRecord,
-  type Snapshot,
-  type StagedMember,
-} from '../model/snapshot.ts';
-import { BackendAddress } from './backend-address.ts';
-import { leastBusy, preferred, stickyMember } from './balance.ts';
+import { identified, type MemberProcess, type RouteRecord, type Snapshot } from '../model/snapshot.ts';
 import { Budget } from './budget.ts';
-import { bareAddress, clientKey } from './client-key.ts';
 import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
 import { LeavingMembers } from './leaving-members.ts';
-import { Member, type MemberRoute, sameMember } from './member.ts';
+import type { Member, MemberRoute } from './member.ts';
 import type { Observations } from './observations.ts';
 import { type RefusalCode, redirectToName, refuse } from './own-answer.ts';
 import { PasswordGate } from './password-gate.ts';
@@ -29,6 +20,8 @@ import type { Quiescence } from './quiescence.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
 import { moveHoldMs, moveRoom, onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RouteHold } from './route-hold.ts';
+import { RouteMembers } from './route-members.ts';
+import type { RouteSurroundings } from './route-surroundings.ts';
 import { RoutedClient } from './routed-client.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { SettingsCache } from './settings-cache.ts';
@@ -37,21 +30,8 @@ import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
 import { type PassedStream, Stream, Streams } from './stream.ts';
 import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
-import type { Open, Upstream } from './upstream.ts';
+import type { Upstream } from './upstream.ts';
 import { WaitingLine } from './waiting-line.ts';
-
-export interface RouteSurroundings {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly log: Log;
-  readonly observations: Observations;
-  readonly settings?: SettingsCache;
-  readonly drained: (route: string, member: RouteMember) => void;
-  /** Called when internal faults on a route begin to repeat, and when they stop. */
-  readonly faults: () => void;
-  /** Called when the first request waits for a service that sleeps. */
-  readonly wanted?: () => void;
-}
 
 /** One live route: its members, the former members that are still draining, and the requests that wait for a switch. */
 export class LiveRoute implements ServingRoute, MemberRoute {
@@ -65,6 +45,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly streams = new Streams(() => this.counts.accepted());
   readonly faults: Faults;
   readonly counts = new RouteCounts();
+  readonly members: RouteMembers = new RouteMembers(this);
   readonly leaving: LeavingMembers;
   readonly share: RouteShare = new RouteShare(this);
   readonly #hold: RouteHold;
@@ -77,20 +58,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #home: RouteEdge['home'] = 'here';
   /** The contract in force: that of the snapshot served here, or else the region's. */
   contract: RouteContract | null = null;
-  /** The staged members are prepared in advance, so that a switch does not wait for that. */
-  #stagedMembers: readonly Member[] = [];
   gate: PasswordGate | null = null;
   trusts: TrustsPeer = () => false;
-  #members: readonly Member[] = [];
-  #shunned: readonly string[] = [];
-  #turn = 0;
   /** A connection has become free, and is reserved for the longest-waiting request. */
   #reserved = false;
   limits: RouteLimits = {};
-  /** Set while every member sleeps. */
+  /** The phase of sleep, or `null` unless every member sleeps. */
   sleep: Sleep['phase'] | null = null;
-  /** Replicas wake one by one, and the others get no request meanwhile. */
-  #sleepers: readonly string[] | undefined;
   /** The visitors' requests and streams that went to a member. */
   #sent = 0;
   readonly wanted: (() => void) | undefined;
@@ -125,16 +99,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   set staged(snapshot: Snapshot | null) {
     this.#staged = snapshot;
-    const fresh = (snapshot?.members ?? []).filter((identity) => this.#serving(identity) === undefined);
-    this.#stagedMembers = fresh.map((identity) => this.#newMember(identity));
-    for (const { address } of this.#stagedMembers) address.prepare();
-  }
-
-  /** Gives each staged member as many connections as the incumbent keeps open, and no request (I3). */
-  connectAhead(): void {
-    const count = Math.min(this.#members[0]?.keptConnections ?? 0, LIMITS.connectionsAhead);
-    if (count === 0) return;
-    for (const member of this.#stagedMembers) member.connectAhead(count).catch((error: unknown) => this.faulted(error));
+    this.members.stage(snapshot);
   }
 
   /** Every contract whose addresses and certificates this route needs. */
@@ -156,7 +121,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     if (edge !== null) this.share.end();
     this.#applyContract();
     if (this.#home === before.home && edge?.moving === before.moving) return;
-    if (before.home === 'here' && this.#home !== 'here') for (const member of this.#members) member.cut();
+    if (before.home === 'here' && this.#home !== 'here') for (const member of this.members.current) member.cut();
     if (this.#passesOn) this.#hold.endTerm();
     if (!this.holding) this.line.letGo('switched');
   }
@@ -172,7 +137,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   /** The service is moving, and nothing serves it yet. */
   get awaitsHome(): boolean {
     if (this.#edge?.moving !== true) return false;
-    return this.#home === 'nobody' || (this.#home === 'here' && this.#members.length === 0);
+    return this.#home === 'nobody' || (this.#home === 'here' && this.members.current.length === 0);
   }
 
   get isTransparent(): boolean {
@@ -183,7 +148,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#settings?.of(this.target).noindex === true;
   }
 
-  /** Call it after the settings were read again. */
+  /** The router calls this after it has read the settings again. */
   settingsChanged(): void {
     const before = this.sleep;
     this.#readSleep();
@@ -193,8 +158,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #readSleep(): void {
     const { phase = null, activations } = this.#settings?.of(this.target).sleep ?? {};
     const sleeps = ({ identity }: Member): boolean => activations?.includes(identity.activation) === true;
-    this.#sleepers = activations;
-    this.sleep = this.#members.length > 0 && this.#members.every(sleeps) ? phase : null;
+    this.members.sleepers = activations;
+    this.sleep = this.members.current.length > 0 && this.members.current.every(sleeps) ? phase : null;
   }
 
   #applyContract(): void {
@@ -210,49 +175,28 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.line.countLimit = contract.holdRequests;
   }
 
-  #newMember(identity: StagedMember): Member {
-    return new Member(new BackendAddress(identity, this.clock.bootId, this.timers), this);
-  }
-
-  #serving(identity: StagedMember): Member | undefined {
-    return [...this.#members, ...this.share.members].find((member) => sameMember(member.identity, identity));
-  }
-
   /** Sets the process of each member that has none, looked up by activation. */
   identify(processes: Readonly<Record<string, MemberProcess>>): void {
     this.#served = identified(this.#served, processes);
     this.staged = identified(this.#staged, processes);
-    for (const { address, identity } of this.#members) {
-      const process = processes[identity.activation];
-      if (process !== undefined) address.identify(process);
-    }
+    this.members.identify(processes);
   }
 
   get vacant(): boolean {
     if (this.sleep !== null || this.awaitsHome) return true;
-    return this.#home === 'here' && this.#members.length > 0 && this.#members.every(({ absence }) => absence !== null);
+    const { current } = this.members;
+    return this.#home === 'here' && current.length > 0 && current.every(({ absence }) => absence !== null);
   }
 
   get unserved(): boolean {
-    return this.#members.every(({ absence }) => absence !== null && absence.kind !== 'busy');
-  }
-
-  /**
-   * The members, each with the reason why it gets no requests, if any. This includes an exit that no request has
-   * noticed yet.
-   */
-  readMembers(): readonly RouteMember[] {
-    return this.#members.map(({ address, absence, identity }) => {
-      const absent = address.ended ?? absence;
-      return absent === null || absent.kind === 'busy' ? identity : { ...identity, absent: absent.because };
-    });
+    return this.members.current.every(({ absence }) => absence !== null && absence.kind !== 'busy');
   }
 
   absenceChanged(member: Member): void {
     const { absence } = member;
     const { activation } = member.identity;
     if (absence?.kind === 'busy') return;
-    if (absence !== null && this.#members.includes(member)) this.share.void('the incumbent took no requests');
+    if (absence !== null && this.members.current.includes(member)) this.share.void('the incumbent took no requests');
     if (absence !== null) this.log.write('member-absent', { route: this.name, activation, because: absence.because });
     else if (!this.holding) this.line.letGo('released');
   }
@@ -292,13 +236,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get saturated(): boolean {
-    if (this.limits.connections === undefined || this.#members.length === 0) return false;
-    return this.#reserved || !preferred(this.#members, this.#shunned).some((member) => this.#hasRoom(member));
-  }
-
-  #hasRoom({ open, absence }: Member): boolean {
-    if (absence !== null && this.#members.length > 1) return false;
-    return this.limits.connections === undefined || open < this.limits.connections;
+    if (this.limits.connections === undefined || this.members.current.length === 0) return false;
+    return this.#reserved || this.members.areFull;
   }
 
   /** Admits waiting requests on the next tick, because the finishing exchange is still on the stack. */
@@ -357,25 +296,16 @@ export class LiveRoute implements ServingRoute, MemberRoute {
 
   /** Serves this snapshot from now on, and releases the waiting requests to it in order. `null` stops serving. */
   switchTo(snapshot: Snapshot | null): void {
-    const before = this.#members;
+    const before = this.members.current;
     this.#served = snapshot;
-    this.#members = this.#membersOf(snapshot);
-    this.share.switched(this.#members);
+    this.members.switchTo(snapshot);
+    this.share.switched(this.members.current);
     this.#readSleep();
     this.#applyContract();
     this.#hold.end();
-    if (this.#members.length === 0) this.counts.endSwitch();
+    if (this.members.current.length === 0) this.counts.endSwitch();
     this.line.letGo('switched');
-    for (const member of before) if (!this.#members.includes(member)) this.leaving.add(member);
-  }
-
-  #membersOf(snapshot: Snapshot | null): readonly Member[] {
-    return (snapshot?.members ?? []).map(
-      (identity) =>
-        this.#serving(identity) ??
-        this.#stagedMembers.find(({ address }) => address.member === identity) ??
-        this.#newMember(identity),
-    );
+    for (const member of before) if (!this.members.current.includes(member)) this.leaving.add(member);
   }
 
   /**
@@ -385,13 +315,14 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   hold(termMs: number, options: HoldOptions = {}): void {
     this.counts.beginSwitch(this.clock.monotonicMs());
     if (this.#passesOn) return;
-    this.#hold.begin(this.#allOpen, termMs, options);
-    if (options.cutAfterMs !== undefined) for (const request of this.olderThan(options.cutAfterMs)) request.cut();
+    this.#hold.begin(this.members.allOpen, termMs, options);
+    if (options.cutAfterMs !== undefined)
+      for (const request of this.members.olderThan(options.cutAfterMs)) request.cut();
   }
 
   quiesce(options: QuiesceOptions): number {
     this.counts.beginSwitch(this.clock.monotonicMs());
-    return this.#passesOn ? 0 : this.#hold.quiesce(this.#allOpen, options);
+    return this.#passesOn ? 0 : this.#hold.quiesce(this.members.allOpen, options);
   }
 
   release(): void {
@@ -402,56 +333,21 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
     if (this.#home !== 'here') return onwardTo(this.#home, passes);
     if (from !== null) this.#sent++;
-    const members = preferred(this.#members, this.#sleepers ?? this.#shunned);
-    if (members.length > 1) {
-      const by = this.contract?.sticky;
-      const own = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
-      if (own !== null) return own;
-      this.#turn = (this.#turn + 1) % members.length;
-    }
-    return leastBusy(members, this.#turn, avoided) ?? 'route-without-member';
-  }
-
-  #stuckTo(
-    members: readonly Member[],
-    by: string,
-    from: RequestHead | string,
-    avoided: Upstream | null,
-  ): Member | null {
-    const able = members.filter((member) => member !== avoided && this.#hasRoom(member));
-    return stickyMember(able, typeof from === 'string' ? bareAddress(from) : clientKey(by, from.lines, this.trusts));
+    return this.members.pick(from, avoided) ?? 'route-without-member';
   }
 
   hasOther(member: Upstream): boolean {
-    if (this.#members.length < 2) return false;
-    return preferred(this.#members, this.#shunned).some((one) => one !== member && one.absence === null);
+    return this.members.hasOther(member);
   }
 
   shun(activations: readonly string[]): void {
-    this.#shunned = activations;
+    this.members.shunned = activations;
     this.freed();
   }
 
   has(member: Upstream): boolean {
     if (this.#home === 'nobody') return false;
-    return (this.#home === 'here' ? this.#members : this.#home).some((one) => one === member);
-  }
-
-  /** Counts the requests open to the incarnation, whether it is a member, a candidate or draining. */
-  open(incarnation: string): number {
-    return [...this.#members, ...this.share.members, ...this.leaving.all]
-      .filter((member) => member.identity.incarnation === incarnation)
-      .reduce((sum, member) => sum + member.open, 0);
-  }
-
-  /** The requests, excluding streams, that have been with the members for at least `ageMs`. */
-  olderThan(ageMs: number): readonly Open[] {
-    const untilMs = this.clock.monotonicMs() - ageMs;
-    return this.#allOpen.filter(({ request }) => request !== null && request.sentAtMs <= untilMs);
-  }
-
-  get #allOpen(): readonly Open[] {
-    return this.#members.flatMap((member) => member.allOpen);
+    return (this.#home === 'here' ? this.members.current : this.#home).some((one) => one === member);
   }
 
   /** Draining a candidate also ends its share. */
@@ -463,12 +359,12 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   /** The router is about to stop. Ends the share at once, and warns every open request and stream. */
   notice(): void {
     this.share.end();
-    for (const member of [...this.#members, ...this.leaving.all]) member.notice();
+    for (const member of [...this.members.current, ...this.leaving.all]) member.notice();
   }
 
   /** Closes everything that is open. */
   cut(): void {
-    for (const member of [...this.#members, ...this.leaving.all]) member.cut();
+    for (const member of [...this.members.current, ...this.leaving.all]) member.cut();
   }
 
   faulted(error: unknown): void {
@@ -489,7 +385,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
       sent: this.#sent,
       ...(this.sleep !== null && { sleeps: true }),
       keptBytes: this.budget.used,
-      members: this.#members.map(openOf),
+      members: this.members.current.map(openOf),
       leaving: this.leaving.all.map(openOf),
     };
   }

@@ -1,6 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { LIMITS } from '../limits.ts';
-import type { RouteSurroundings } from '../proxy/route.ts';
+import type { RouteSurroundings } from '../proxy/route-surroundings.ts';
 import type { Open } from '../proxy/upstream.ts';
 import type { News, PeerOpening } from './schema.ts';
 import type { PeerReply } from './wire.ts';

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { LiveRoute, RouteSurroundings } from '../proxy/route.ts';
+import type { LiveRoute } from '../proxy/route.ts';
+import type { RouteSurroundings } from '../proxy/route-surroundings.ts';
 import type { Inheritance } from '../succession/inheritance.ts';
 import { challengeSchema, type PendingChallenge } from '../tls/acme.ts';
 import { privateAddress } from './address.ts';

@@ -6,7 +6,6 @@ import { type Clock, digestBytes, type Outcome, ok, refusal, refused, Turns } fr
 import { removeTree } from '@idunn/kernel/ownership';
 import {
   inRoot,
-  prepareTree,
   type ResolvedSource,
   type SourcePort,
   type SourceRequest,
@@ -20,16 +19,16 @@ import { unlinkIfThere } from '@idunn/system/files';
 import { EndedEarly } from './batch.ts';
 import { writeBundle } from './bundle.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';
-import { Checkout } from './checkout.ts';
 import { transportOf } from './command.ts';
+import { copyParts, listParts, type Part } from './copy-tree.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { type HeadsRequest, listHeads } from './heads.ts';
 import { addHistories } from './history.ts';
 import { ENTRIES_LIMIT, type KnownDirectories, type Listing, listTree } from './listing.ts';
 import { type CommitView, type LookRequest, lookAt } from './look.ts';
-import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES, type Repository } from './objects.ts';
-import { HEAD, type Origin, readable, unreachable, withdrawn } from './origin.ts';
+import { formatOf, inspectCommit, isAncestor, RECIPE_LIMIT_BYTES } from './objects.ts';
+import { HEAD, type Origin, readable, withdrawn } from './origin.ts';
 import { type Git, GitOutputTooLarge } from './process.ts';
 import { createPushes, notPushed, type PushPort } from './push-port.ts';
 import { packObjects } from './pushes.ts';
@@ -84,14 +83,6 @@ export interface GitSource extends SourcePort, PushPort {
   cachedRecipe(target: string, facts: SourceFacts, signal: AbortSignal): Promise<Outcome<Buffer | null>>;
   /** Whether a local origin is readable now. Fetches nothing, and does not use the network. */
   readable(origin: string, signal: AbortSignal): Promise<Outcome<'readable'>>;
-}
-
-/** One repository of a plan, with its path in the whole tree and the id of its tree. */
-interface Part extends Origin {
-  readonly directory: string;
-  readonly base: string;
-  readonly commit: string;
-  readonly tree: string;
 }
 
 /** A git repository as a source, read by plumbing alone: no work tree, no checkout, no filters. */
@@ -159,7 +150,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (!fetched.ok) return fetched;
     const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
     const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
-    // Taken out, so that no other listing changes it meanwhile.
+    // The target's entry leaves the map, so that no other listing changes it meanwhile.
     const known: KnownDirectories = knownDirectories.get(target) ?? new Map();
     knownDirectories.delete(target);
     const { tip, commit, subject, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>
@@ -238,64 +229,6 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
   ];
 
-  /** Lists every part. Name collisions were already checked during planning. */
-  async function listParts(
-    git: Git,
-    parts: readonly Part[],
-    signal: AbortSignal,
-  ): Promise<Outcome<readonly Listing[]>> {
-    const listings: Listing[] = [];
-    for (const { directory, tree: id, base } of parts) {
-      const listed = await listTree({ git, directory, signal }, { id, format: formatOf(id), base }, 'keep');
-      if (!listed.ok) return listed;
-      listings.push(listed.value);
-    }
-    return ok(listings);
-  }
-
-  /** Copies out of the caches; refused with `source-unreachable` when they do not hold all of it. */
-  async function copyParts(
-    git: Git,
-    parts: readonly Part[],
-    facts: SourceFacts,
-    { tree, listener }: { readonly tree: string; readonly listener: TreeListener | undefined },
-    signal: AbortSignal,
-  ): Promise<Outcome<readonly string[]>> {
-    const known = lastListings?.tree === facts.tree ? ok(lastListings.listings) : await listParts(git, parts, signal);
-    if (!known.ok) return known;
-    const fit = await prepareTree(tree, () =>
-      known.value
-        .flatMap(({ entries }) => entries)
-        .map(({ path, mode }) => ({ path, executable: mode === '100755', isLink: mode === '120000' })),
-    );
-    if (!fit.ok) return fit;
-    const checkout = new Checkout(tree, facts.lfsPointers, listener);
-    for (const [at, { directory, origin }] of parts.entries()) {
-      const entries = (known.value[at]?.entries ?? []).filter(
-        ({ path, id, mode }) => mode === '120000' || listener?.takes(path, id, mode === '100755') !== true,
-      );
-      const copied = await copyPart(checkout, { git, directory, signal }, origin, entries);
-      if (!copied.ok) return copied;
-    }
-    const links = facts.gitlinks.map(({ path }) => path);
-    return checkout.finish([...links, ...known.value.flatMap(({ empty }) => empty)], facts.outsideLinks);
-  }
-
-  async function copyPart(
-    checkout: Checkout,
-    { git, directory, signal }: Repository,
-    origin: string,
-    entries: Listing['entries'],
-  ): Promise<Outcome<'copied'>> {
-    let copied: Outcome<'copied'> = withdrawn(origin);
-    const call = { directory, words: ['cat-file', '--batch'], input: entries.map(({ id }) => `${id}\n`), signal };
-    const { exit, stderr } = await git.stream(call, async (stdout) => {
-      copied = await checkout.copy(stdout, entries);
-    });
-    if (signal.aborted) return withdrawn(origin);
-    return copied.ok && exit !== 0 ? unreachable(origin, stderr, signal) : copied;
-  }
-
   async function stage(
     { git }: Opened,
     { target, facts, parts }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly Part[] },
@@ -304,7 +237,12 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     listener?: TreeListener,
   ) {
     const { tree } = stagePaths(stages, stageName);
-    const copy = () => asOutcome(facts.origin, () => copyParts(git, parts, facts, { tree, listener }, signal));
+    const copy = () =>
+      asOutcome(facts.origin, async (): Promise<Outcome<readonly string[]>> => {
+        const known =
+          lastListings?.tree === facts.tree ? ok(lastListings.listings) : await listParts(git, parts, signal);
+        return known.ok ? copyParts(git, parts, known.value, facts, { tree, listener }, signal) : known;
+      });
     let copied = await copy();
     if (!copied.ok && copied.refusal.code === 'source-unreachable' && (await readdir(tree)).length === 0) {
       // A cache may be deleted at any time, so fetch the plan's frozen sources again.
