@@ -1,9 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync, globSync } from 'node:fs';
 import { readdir, readFile, realpath } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
-import { promisify } from 'node:util';
 import {
   isExecutable,
   NETWORK_VARIABLES,
@@ -13,11 +11,11 @@ import {
   TOOL_PROGRAMS,
   type ToolName,
 } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 import { closedDirectory } from './closed.ts';
 import type { Facts, InstalledTool } from './facts.ts';
 import { STACKS } from './stacks/index.ts';
 
-const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const PORTS = { from: 8_080, count: 200 };
 /** Programs that commonly run steps and start scripts. */
@@ -73,7 +71,7 @@ async function inspectTool(name: ToolName, file: string): Promise<InstalledTool>
   const stated = VERSION_FILES[name];
   const words = name === 'python' ? ['-c', HAS_PIP] : [name === 'go' ? 'version' : '--version'];
   const said = await (stated === undefined
-    ? run(file, words, { timeout: ANSWER_MS, cwd: '/' }).then(({ stdout }) => stdout)
+    ? outputOf(file, words, { limitMs: ANSWER_MS, cwd: '/' })
     : readFile(join(dirname(real), stated), 'utf8')
   ).catch(() => '');
   const version = (stated ? /(?:JAVA_VERSION="(?:1\.)?|"version": *")([\d.]*\d)/ : /(\d+(?:\.\d+)+)/).exec(said)?.[1];
@@ -125,13 +123,9 @@ async function* onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): Asy
 async function ownFile(name: string, file: string): Promise<string> {
   const ask = OWN_FILE[name];
   if (ask === undefined) return file;
-  const said = await run(name === 'cargo' ? join(dirname(file), 'rustup') : file, [...ask], {
-    timeout: ANSWER_MS,
-  }).then(
-    ({ stdout }) => stdout.trim(),
-    () => '',
-  );
-  return isAbsolute(said) ? realpath(said).catch(() => file) : file;
+  const program = name === 'cargo' ? join(dirname(file), 'rustup') : file;
+  const path = (await outputOf(program, ask, { limitMs: ANSWER_MS }).catch(() => '')).trim();
+  return isAbsolute(path) ? realpath(path).catch(() => file) : file;
 }
 
 export function stateRootOf(fleet: string, target: string): string {

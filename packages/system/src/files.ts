@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
   closeSync,
@@ -16,6 +15,7 @@ import { lstat, mkdir, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { isErrno, ON_WINDOWS, readPlainFile, readPlainFileSync, renameOver } from '@idunn/kernel';
 import { libc, makePrivate, removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import { SMALL_FILE_BYTES } from '@idunn/release';
 
 /** The suffix of a file that is still being written. A leftover one comes from a daemon that died. */
@@ -129,15 +129,13 @@ export async function removeEmpty(directory: string): Promise<void> {
   }
 }
 
-const run = promisify(execFile);
-
 /** Makes a private fifo; one that is there already is kept. */
 export async function makeFifo(path: string): Promise<void> {
   // Prefer the system call, because spawning `mkfifo` costs 10 ms. The program is the fallback, and explains any
   // failure.
   if (libc()?.mkfifo(path, 0o600) === 0) return;
   try {
-    await run('mkfifo', ['-m', '600', path], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+    await outputOf('mkfifo', ['-m', '600', path], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
   } catch (error) {
     if (!(isErrno(error, '1') && (await isFifo(path)))) throw error;
   }

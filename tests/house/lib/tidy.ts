@@ -60,7 +60,7 @@ export const BANS: readonly Ban[] = [
       /\bimport\s*\{[^}]*\bexec\b[^}]*\}/,
       /\bchild_?[pP]rocess\s*\.\s*exec\b/,
     ),
-    instead: 'start programs by argv with execFile or spawn',
+    instead: 'start programs by argv with runToEnd or spawn',
   },
   {
     rule: 'recursive-delete',

@@ -1,11 +1,8 @@
-import { execFile } from 'node:child_process';
 import { access, constants, readFile } from 'node:fs/promises';
-import { promisify } from 'node:util';
 import type { DoctorCheck } from '@idunn/client';
 import type { Unit } from '@idunn/install/system';
+import { outputOf } from '@idunn/kernel/programs';
 import { bad, good, note, unknown, why } from './check.ts';
-
-const run = promisify(execFile);
 
 const GIT_ANSWER_MS = 5_000;
 
@@ -27,7 +24,7 @@ export async function libatomic(states = '/var/lib/apt/extended_states'): Promis
 
 export async function git(): Promise<DoctorCheck> {
   try {
-    const { stdout } = await run('git', ['--version'], { timeout: GIT_ANSWER_MS });
+    const stdout = await outputOf('git', ['--version'], { limitMs: GIT_ANSWER_MS });
     return good('git', stdout.trim());
   } catch (error) {
     return bad('git', `git cannot be run: ${why(error)}`, 'Install git, for example with apt-get install git.');

@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { Answer, Fault } from '@idunn/client';
 import type { ImageSummary } from '@idunn/init';
+import { runToEnd } from '@idunn/kernel/programs';
 
 export interface CheckRequest {
   readonly fleet: { readonly directory: string; readonly text: string | null };
@@ -36,7 +35,10 @@ export const readByCompose = (project: {
 
 async function ask<T>(request: object): Promise<T> {
   const program = fileURLToPath(import.meta.resolve('@idunn/daemon/check-files'));
-  const child = spawn(process.execPath, [...process.execArgv, program], { stdio: ['pipe', 'pipe', 'inherit'] });
-  child.stdin.end(JSON.stringify(request));
-  return JSON.parse(await text(child.stdout)) as T;
+  const { stdout } = await runToEnd(process.execPath, [...process.execArgv, program], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+    input: JSON.stringify(request),
+    limitBytes: Number.POSITIVE_INFINITY,
+  });
+  return JSON.parse(stdout) as T;
 }

@@ -1,7 +1,8 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { type Answer, answered, declined } from '@idunn/client';
+import { runToEnd } from '@idunn/kernel/programs';
 import { PUSHED_TAG, PUSHED_TAGS_LIMIT } from '@idunn/kernel/text';
 
 const OUTPUT_BYTES = 64 * 1024 * 1024;
@@ -28,13 +29,10 @@ export interface Clone {
 export async function openClone(directory: string, ref: string): Promise<Answer<Clone>> {
   // A replace ref would make the pack differ from the commit's id.
   const own = ['--no-optional-locks', '--no-replace-objects', '-c', 'core.fsmonitor=', '-C', directory];
-  const git = (words: readonly string[], input = ''): Promise<{ out: string; failure: string | null }> =>
-    new Promise((resolve) => {
-      const child = execFile('git', [...own, ...words], { maxBuffer: OUTPUT_BYTES }, (error, out, err) =>
-        resolve({ out, failure: error === null ? null : err.trim() || error.message }),
-      );
-      child.stdin?.on('error', () => undefined).end(input);
-    });
+  const git = async (words: readonly string[], input = '') => {
+    const { error, stdout, stderr } = await runToEnd('git', [...own, ...words], { input, limitBytes: OUTPUT_BYTES });
+    return { out: stdout, failure: error === null ? null : stderr.trim() || error.message };
+  };
   const commitOf = async (name: string): Promise<string> =>
     (await git(['rev-parse', '--quiet', '--verify', '--end-of-options', `${name}^{commit}`])).out.trim();
   const unusable = (why: string, remedy: string): Answer<never> => declined('push-repository-unusable', why, remedy);

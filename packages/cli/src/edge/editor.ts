@@ -1,4 +1,4 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +7,7 @@ import { type Answer, answered } from '@idunn/client';
 import { splitWords } from '@idunn/client/words';
 import { decline } from '@idunn/install/system';
 import { decodeText } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import type { Environment } from './environment.ts';
 
 const REMEDY = 'Set EDITOR to an editor that waits until you close the file, such as nano or "code --wait".';
@@ -37,12 +38,10 @@ export async function openEditorFile(environment: Environment, name: string): Pr
     async merge(yours, base, server) {
       const sides = { yours, base, server };
       for (const [side, text] of Object.entries(sides)) await writeFile(join(directory, side), text);
-      const merged = await new Promise<string>((done) => {
-        // The exit code only counts the conflicts.
-        execFile('git', ['merge-file', '--stdout', ...Object.keys(sides)], { cwd: directory }, (_, out) => done(out));
-      });
+      // The exit code only counts the conflicts.
+      const merged = await runToEnd('git', ['merge-file', '--stdout', ...Object.keys(sides)], { cwd: directory });
       for (const side of Object.keys(sides)) await rm(join(directory, side));
-      return merged || null;
+      return merged.stdout || null;
     },
     async discard() {
       await rm(path, { force: true });

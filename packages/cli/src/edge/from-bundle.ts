@@ -1,12 +1,11 @@
-import { execFile } from 'node:child_process';
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
 import { type Answer, answered } from '@idunn/client';
 import { decline } from '@idunn/install/system';
 import { removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 
-const git = async (...words: readonly string[]): Promise<string> => (await promisify(execFile)('git', words)).stdout;
+const git = (...words: readonly string[]): Promise<string> => outputOf('git', words);
 
 /**
  * Creates a missing local origin. Each target that uses it has a bundle with one ref, as that target last fetched it.

@@ -1,7 +1,7 @@
 // The clone in which `idunn up` looks for a Compose project, and the service that it remembers for a directory.
-import { execFile } from 'node:child_process';
 import { readFile, stat } from 'node:fs/promises';
 import { join, posix, relative } from 'node:path';
+import { runToEnd } from '@idunn/kernel/programs';
 
 const OUTPUT_BYTES = 64 * 1024 * 1024;
 
@@ -9,7 +9,7 @@ export interface ProjectClone {
   readonly top: string;
   /** The user's directory, from the top. */
   readonly prefix: string;
-  /** It has no Git. Its files count as committed, except its env files. */
+  /** The directory is no Git repository. Its files count as committed, except its env files. */
   readonly isFolder?: true;
   /** The files of HEAD. */
   committed(): Promise<readonly string[]>;
@@ -31,10 +31,8 @@ export function projectClone(top: string, directory: string): ProjectClone {
     const as =
       process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, env: { PATH: '/usr/local/bin:/usr/bin:/bin' } } : {};
     const all = ['--no-optional-locks', '-c', 'core.fsmonitor=', '-C', top, ...words];
-    return new Promise((resolve) => {
-      const child = execFile('git', all, { ...as, maxBuffer: OUTPUT_BYTES }, (error, out) => resolve(error ? '' : out));
-      child.stdin?.on('error', () => undefined).end(input);
-    });
+    const { error, stdout } = await runToEnd('git', all, { ...as, input, limitBytes: OUTPUT_BYTES });
+    return error === null ? stdout : '';
   }
   const listed = async (...words: string[]) => (await git(words)).split('\0').filter((file) => file !== '');
   const committed = () => listed('ls-tree', '-r', '-z', '--name-only', 'HEAD');

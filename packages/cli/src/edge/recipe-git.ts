@@ -1,8 +1,8 @@
 // Commits a recipe in the user's own repository, with the user's own Git settings and hooks.
-import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { type Answer, answered, declined } from '@idunn/client';
 import { runSystemProgram } from '@idunn/install/system';
+import { runToEnd } from '@idunn/kernel/programs';
 import type { Environment } from './environment.ts';
 
 const OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -26,13 +26,11 @@ export interface RecipeGit {
 }
 
 export async function recipeGit(environment: Environment, directory: string): Promise<RecipeGit> {
-  const options = { ...(await asOwner(environment, directory)), cwd: directory, maxBuffer: OUTPUT_BYTES };
-  const git = (...words: string[]): Promise<{ out: string; failure: string | null }> =>
-    new Promise((resolve) => {
-      execFile('git', words, options, (error, out, err) =>
-        resolve({ out: out.trim(), failure: error === null ? null : (out + err).trim() || error.message }),
-      ).stdin?.end();
-    });
+  const options = { ...(await asOwner(environment, directory)), cwd: directory, input: '', limitBytes: OUTPUT_BYTES };
+  const git = async (...words: string[]): Promise<{ out: string; failure: string | null }> => {
+    const { error, stdout, stderr } = await runToEnd('git', words, options);
+    return { out: stdout.trim(), failure: error === null ? null : (stdout + stderr).trim() || error.message };
+  };
   const head = async (): Promise<string> => (await git('rev-parse', 'HEAD')).out;
   return {
     head,

@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { promisify } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
 import { type ComposeRequest, type Facts, RECIPE, readMachine, readSources } from '@idunn/init';
+import { outputOf } from '@idunn/kernel/programs';
 import { controlGroups } from '../doctor/programs.ts';
 
-const run = promisify(execFile);
 const ANSWER_MS = 20_000;
 const OUTPUT_BYTES = 64 * 1024 * 1024;
 
@@ -34,8 +32,8 @@ export async function readRepository(
   // An fsmonitor in the repository's settings would run another user's program.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
   const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
-  const git = async (...words: string[]): Promise<string> =>
-    (await run('git', [...own, ...words], { ...as, timeout: ANSWER_MS, maxBuffer: OUTPUT_BYTES })).stdout;
+  const git = (...words: string[]): Promise<string> =>
+    outputOf('git', [...own, ...words], { ...as, limitMs: ANSWER_MS, limitBytes: OUTPUT_BYTES });
   const line = async (...words: string[]): Promise<string | null> =>
     (await git(...words).catch(() => '')).trim() || null;
   const repository = await line('rev-parse', '--show-toplevel');

@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
 import { isAbsolute } from 'node:path';
-import { promisify } from 'node:util';
+import { outputOf } from '@idunn/kernel/programs';
 
 /** A short timeout, because the result is only a warning. */
 const ANSWER_MS = 3_000;
@@ -20,11 +19,10 @@ export interface LocalOrigin {
  */
 export async function uncommitted({ origin, ref, owner }: LocalOrigin): Promise<readonly string[]> {
   if (!isAbsolute(origin)) return [];
-  const run = promisify(execFile);
   const emptied = ['core.fsmonitor'];
   const git = async (...words: string[]): Promise<readonly string[]> => {
     const options = ['--no-optional-locks', '-C', origin, ...emptied.flatMap((name) => ['-c', `${name}=`])];
-    const { stdout } = await run('git', [...options, ...words], { ...owner, cwd: '/', timeout: ANSWER_MS });
+    const stdout = await outputOf('git', [...options, ...words], { ...owner, cwd: '/', limitMs: ANSWER_MS });
     return stdout.split('\0').filter((part) => part !== '');
   };
   try {

@@ -1,7 +1,6 @@
 // `idunn machine add SSH-ADDRESS`. The two servers need no ssh to each other, so this command carries the join code.
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { type Answer, answered, type ConnectMachineRequest } from '@idunn/client';
+import { outputOf } from '@idunn/kernel/programs';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reasonIn } from '../region/members.ts';
@@ -30,8 +29,8 @@ const START_AGENT = 'connect it to the daemon, which opens a port for that, and 
 
 /** The name of a server may be an alias that only this user's ssh knows. */
 async function realHostOf({ host, configuration }: SshDestination): Promise<string> {
-  const shown = await promisify(execFile)('ssh', ['-G', ...destinationOf(host, configuration)]).catch(() => null);
-  return /^hostname ([\w.:-]+)$/m.exec(shown?.stdout ?? '')?.[1] ?? host.name;
+  const shown = await outputOf('ssh', ['-G', ...destinationOf(host, configuration)]).catch(() => '');
+  return /^hostname ([\w.:-]+)$/m.exec(shown)?.[1] ?? host.name;
 }
 
 /** Makes a server a machine of the fleet. For a member, it restarts the agent, and services run on. */

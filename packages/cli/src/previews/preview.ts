@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { Answer, ChangePreviewRequest, PreviewList, Status } from '@idunn/client';
+import { outputOf } from '@idunn/kernel/programs';
 import { type CommonOptions, type Context, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
@@ -12,8 +11,8 @@ import { renderPreview, renderPreviews } from './render.ts';
 const RETRY_MS = 500;
 
 export async function branchHere({ directory }: Environment): Promise<string | null> {
-  const asked = promisify(execFile)('git', ['symbolic-ref', '--quiet', 'HEAD'], { cwd: directory });
-  return asked.then(({ stdout }) => stdout.replace(/\n$/, '')).catch(() => null);
+  const output = outputOf('git', ['symbolic-ref', '--quiet', 'HEAD'], { cwd: directory });
+  return output.then((ref) => ref.replace(/\n$/, '')).catch(() => null);
 }
 
 export const listPreviews = (environment: Environment, service: string, options: CommonOptions): Promise<number> =>

@@ -1,9 +1,9 @@
 // The server of a repository, in its Git configuration. That file is not committed, so no commit can send a colleague's
 // secrets to another machine (I11).
-import { execFile } from 'node:child_process';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { POINTER_FILE } from '@idunn/client';
+import { runToEnd } from '@idunn/kernel/programs';
 import { hostOf } from './host.ts';
 import type { SshDestination } from './ssh.ts';
 
@@ -16,12 +16,9 @@ export interface RememberedServer {
   readonly fleet: string | null;
 }
 
-function gitConfig(directory: string, ...words: readonly string[]): Promise<string | null> {
-  return new Promise((resolve) => {
-    execFile('git', ['-C', directory, 'config', '--local', ...words], (error, out) =>
-      resolve(error === null ? out.trim() : null),
-    );
-  });
+async function gitConfig(directory: string, ...words: readonly string[]): Promise<string | null> {
+  const { error, stdout } = await runToEnd('git', ['-C', directory, 'config', '--local', ...words]);
+  return error === null ? stdout.trim() : null;
 }
 
 /** The `.git` of the repository. `null` outside one, and in one whose `.idunn.toml` names a fleet of this machine. */

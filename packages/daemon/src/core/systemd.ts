@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { outputOf } from '@idunn/kernel/programs';
 
 /** Notifies systemd that the daemon is ready. Uses `systemd-notify`, because Node has no Unix datagram sockets. */
 export async function notifyReady(socket: string | undefined): Promise<void> {
   const env = { PATH: '/usr/bin:/bin', NOTIFY_SOCKET: socket };
-  await promisify(execFile)('systemd-notify', ['--ready'], { env });
+  await outputOf('systemd-notify', ['--ready'], { env });
 }

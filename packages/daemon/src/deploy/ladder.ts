@@ -1,9 +1,9 @@
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { LadderAnswer } from '@idunn/client';
 import type { DirectoryOwner, Fleet } from '@idunn/config';
 import { type Clock, isCode, type Json, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
+import { runToEnd } from '@idunn/kernel/programs';
 import { ladderAnswer, problem } from '@idunn/schemas';
 
 /** Timeout for the command that observes the environments. */
@@ -52,14 +52,11 @@ export async function readLadder(
  * Runs this installation's `idunn` command. Passes the daemon's environment, which locates its user's floors and
  * fleets.
  */
-export function runCommand(words: readonly string[], variables: DirectoryOwner['environment']): Promise<Printed> {
+export async function runCommand(words: readonly string[], variables: DirectoryOwner['environment']): Promise<Printed> {
   const { kind, root } = ownInstallation();
   const env = Object.fromEntries(Object.entries(variables).filter(([name]) => !name.startsWith('IDUNN_')));
-  const limits = { timeout: LOOK_LIMIT_MS, killSignal: 'SIGKILL', maxBuffer: OUTPUT_LIMIT_BYTES } as const;
+  const limits = { limitMs: LOOK_LIMIT_MS, kill: 'SIGKILL', limitBytes: OUTPUT_LIMIT_BYTES } as const;
   const argv = [...process.execArgv, join(root, ENTRIES[kind]), ...words];
-  return new Promise((resolve) => {
-    execFile(process.execPath, argv, { cwd: '/', env, ...limits }, (error, out, err) =>
-      resolve(error?.killed === true ? 'late' : { out, err: err || (error?.message ?? '') }),
-    );
-  });
+  const { error, exceeded, stdout, stderr } = await runToEnd(process.execPath, argv, { cwd: '/', env, ...limits });
+  return exceeded === 'time' ? 'late' : { out: stdout, err: stderr || (error?.message ?? '') };
 }

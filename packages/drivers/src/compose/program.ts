@@ -1,9 +1,8 @@
-import { spawn } from 'node:child_process';
-import { addAbortListener } from 'node:events';
 import { access, constants, readFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { killGroup, messageOf, type Outcome, OWN_GROUP, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
+import { killGroup, type Outcome, OWN_GROUP, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
+import { runToEnd } from '@idunn/kernel/programs';
 import { z } from 'zod';
 
 const LEAST_VERSION = [2, 20] as const;
@@ -32,7 +31,7 @@ export interface ComposeCall {
 }
 
 export interface ProgramEnd {
-  /** `null` if it was killed. */
+  /** The exit code. It is `null` if the program was killed, and negative if it did not start. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -53,7 +52,7 @@ export class Compose {
     const tooOld: string[] = [];
     for (const program of await this.#candidates('docker-compose')) {
       if (!(await isExecutable(program))) continue;
-      const ended = await runToEnd([program, 'version', '--short'], {}, { signal: AbortSignal.timeout(60_000) });
+      const ended = await runInGroup([program, 'version', '--short'], {}, { signal: AbortSignal.timeout(60_000) });
       const version = ended.stdout.trim().replace(/^v/, '');
       const [major = 0, minor = 0] = version.split('.').map(Number);
       // A build from source, such as conda-forge's, does not know its version.
@@ -79,7 +78,7 @@ export class Compose {
     if (!program.ok) return program;
     const { socket, configFile, path } = this.#settings;
     const own = { PATH: path, DOCKER_HOST: `unix://${socket()}`, DOCKER_CONFIG: dirname(configFile) };
-    return ok(await runToEnd([program.value, '--ansi', 'never', ...args], { ...variables, ...own }, rest));
+    return ok(await runInGroup([program.value, '--ansi', 'never', ...args], { ...variables, ...own }, rest));
   }
 
   async #candidates(name: string): Promise<readonly string[]> {
@@ -103,30 +102,28 @@ const isExecutable = (file: string): Promise<boolean> =>
   );
 
 /** Runs a program with exactly this environment, and with pipes: Debian's Compose takes `/dev/null` for a terminal. */
-export function runToEnd(
+export async function runInGroup(
   [program, ...args]: readonly [string, ...string[]],
   env: Readonly<Record<string, string>>,
   { signal, onOutput }: Pick<ComposeCall, 'signal' | 'onOutput'>,
 ): Promise<ProgramEnd> {
-  return new Promise((resolve) => {
-    const output = { stdout: '', stderr: '' };
-    const child = spawn(program, args, { cwd: '/', env, stdio: 'pipe', ...OWN_GROUP });
+  const output = { stdout: '', stderr: '' };
+  const keep = (stream: keyof typeof output, text: string): void => {
+    output[stream] = (output[stream] + text).slice(-OUTPUT_LIMIT);
+    onOutput?.(text);
+  };
+  const { error, code } = await runToEnd(program, args, {
+    cwd: '/',
+    env,
+    input: '',
+    signal,
     // Newer versions of Compose build in a child, `buildx bake`, which must not outlive a cancelled build.
-    const onAbort = addAbortListener(signal, () => killGroup(child));
-    backgroundWork.getStore()?.addChild(child);
-    for (const name of ['stdout', 'stderr'] as const) {
-      child[name].setEncoding('utf8').on('data', (text: string) => {
-        output[name] = (output[name] + text).slice(-OUTPUT_LIMIT);
-        onOutput?.(text);
-      });
-    }
-    child.stdin.on('error', () => {}).end();
-    child.on('error', (error) => {
-      if (!signal.aborted) output.stderr += messageOf(error);
-    });
-    child.on('close', (code) => {
-      onAbort[Symbol.dispose]();
-      resolve({ code, ...output });
-    });
+    ...OWN_GROUP,
+    kill: killGroup,
+    onSpawn: (child) => backgroundWork.getStore()?.addChild(child),
+    onStdout: (text) => keep('stdout', text),
+    onStderr: (text) => keep('stderr', text),
   });
+  if (error?.errno !== undefined && !signal.aborted) output.stderr += error.message;
+  return { code: error?.errno ?? code, ...output };
 }

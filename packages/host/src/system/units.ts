@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { type Outcome, ok, ownUser, refusal, refused, unitRestrictions } from '@idunn/kernel';
+import { outputOf, type ProgramError } from '@idunn/kernel/programs';
 import { type AgentCheck, type AgentStart, DISMISSED, type HostSystem, type SystemEnvironment } from './port.ts';
 
 const ANSWER_MS = 20_000;
@@ -73,11 +72,9 @@ export function userUnits(
 
   async function systemctl(manager: Manager, ...words: string[]): Promise<Outcome<string>> {
     try {
-      return ok(
-        (await promisify(execFile)('systemctl', [`--${manager}`, ...words], { env, timeout: ANSWER_MS })).stdout,
-      );
+      return ok(await outputOf('systemctl', [`--${manager}`, ...words], { env, limitMs: ANSWER_MS }));
     } catch (error) {
-      const said = (error as { readonly stderr?: string }).stderr?.trim() || String(error);
+      const said = (error as Partial<ProgramError>).stderr?.trim() || String(error);
       const reason = `systemctl --${manager} ${words[0]} failed: ${said}`;
       const advice = manager === 'user' ? `start the user’s own. ${LINGER}` : 'run this as root.';
       const remedy = `Without systemd, use the agent’s run command. With it, ${advice}`;

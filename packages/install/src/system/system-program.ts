@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { runToEnd } from '@idunn/kernel/programs';
 
 /** The result of a system program. `code` is `null` if it could not be started or was killed by a signal. */
 export interface Ran {
@@ -12,14 +12,9 @@ export interface Ran {
 export const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** Runs a system program by argv. It finds the user's systemd even after `su` or `sudo -u`. */
-export function runSystemProgram([program, ...args]: readonly [string, ...string[]], input = ''): Promise<Ran> {
+export async function runSystemProgram([program, ...args]: readonly [string, ...string[]], input = ''): Promise<Ran> {
   const env = { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8', XDG_RUNTIME_DIR: `/run/user/${process.geteuid?.()}` };
-  return new Promise((resolve) => {
-    const child = execFile(program, args, { env, cwd: '/' }, (error, out, err) => {
-      if (error === null) return resolve({ code: 0, out, said: err.trim() });
-      const why = error.code === 'ENOENT' ? `${program} is not installed` : error.message;
-      resolve({ code: typeof error.code === 'number' ? error.code : null, out, said: err.trim() || why.trim() });
-    });
-    child.stdin?.on('error', () => undefined).end(input);
-  });
+  const { error, code, stdout, stderr } = await runToEnd(program, args, { env, cwd: '/', input });
+  const why = error?.code === 'ENOENT' ? `${program} is not installed` : (error?.message ?? '');
+  return { code, out: stdout, said: stderr.trim() || why.trim() };
 }

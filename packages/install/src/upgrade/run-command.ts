@@ -1,11 +1,12 @@
-import { execFile } from 'node:child_process';
 import { type Answer, answered, type Problem } from '@idunn/client';
+import { runToEnd } from '@idunn/kernel/programs';
 import { decline } from '../system/decline.ts';
 
 /**
  * A daemon adopts the running processes before it responds, and a check reads all records. A slow disk may delay both.
  */
 const LIMIT_MS = 180_000;
+const OUTPUT_BYTES = 64 * 1024 * 1024;
 const SHOWN_LINES = 20;
 
 export type CommandRun =
@@ -13,14 +14,11 @@ export type CommandRun =
   | { readonly ok: false; readonly out: string; readonly lastOutput: string[] };
 
 /** Runs a program with this command's environment, which locates the user's directories and npm's settings. */
-export function runCommand(program: string, words: readonly string[], limitMs = LIMIT_MS): Promise<CommandRun> {
-  return new Promise((resolve) => {
-    execFile(program, words, { timeout: limitMs, maxBuffer: 67_108_864 }, (error, out, err) => {
-      if (error === null) return resolve({ ok: true, out });
-      const why = error.killed === true ? `it was ended after ${limitMs / 1_000} seconds` : err || error.message;
-      resolve({ ok: false, out, lastOutput: why.trimEnd().split('\n').slice(-SHOWN_LINES) });
-    });
-  });
+export async function runCommand(program: string, words: readonly string[], limitMs = LIMIT_MS): Promise<CommandRun> {
+  const { error, exceeded, stdout, stderr } = await runToEnd(program, words, { limitMs, limitBytes: OUTPUT_BYTES });
+  if (error === null) return { ok: true, out: stdout };
+  const why = exceeded === 'time' ? `it was ended after ${limitMs / 1_000} seconds` : stderr || error.message;
+  return { ok: false, out: stdout, lastOutput: why.trimEnd().split('\n').slice(-SHOWN_LINES) };
 }
 
 /** The refusal that another `idunn` printed as JSON, if any. */

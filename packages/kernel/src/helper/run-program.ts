@@ -1,14 +1,14 @@
-import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
+import { runToEnd } from '../programs/run.ts';
 import { backgroundWork } from './background.ts';
 import { workTimers } from './time-limit.ts';
 
 /** The default timeout. */
 const LIMIT_MS = 600_000;
 /** The limit on captured output, in characters. */
-const SAID_LIMIT = 262_144;
+const OUTPUT_LIMIT = 262_144;
 
 export interface CopyContext {
   /** The id to put into the program's environment, so that a later daemon can find it. */
@@ -28,41 +28,30 @@ export interface Failed {
 /**
  * Runs one of Idunn's helper programs with JSON input and output. Disk and process failures are returned, not thrown.
  */
-export function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
-  const { activation, timers, signal, limitMs = LIMIT_MS, answerLimit = SAID_LIMIT } = context;
+export async function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
+  const { activation, timers, signal, limitMs = LIMIT_MS, answerLimit = OUTPUT_LIMIT } = context;
   const file = fileURLToPath(program);
-  return new Promise((resolve) => {
-    let said = '';
-    let complained = '';
-    const conditions = file.endsWith('.ts') ? ['--conditions=source'] : [];
-    const child = spawn(process.execPath, ['--no-warnings', ...conditions, file], {
-      cwd: '/',
-      env: { IDUNN_ACTIVATION: activation },
-      stdio: ['pipe', 'pipe', 'pipe'],
-    });
-    backgroundWork.getStore()?.addChild(child);
-    const stop = (): void => void child.kill('SIGKILL');
-    const withdraw = workTimers(timers).after(limitMs, () => {
-      complained = `it took more than ${limitMs / 60_000} minutes`;
-      stop();
-    });
-    signal.addEventListener('abort', stop, { once: true });
-    if (signal.aborted) stop();
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      said = (said + text).slice(0, answerLimit);
-    });
-    child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      complained = (complained + text).slice(-SAID_LIMIT);
-    });
-    child.on('error', (error) => {
-      complained += error.message;
-    });
-    child.on('close', () => {
-      withdraw();
-      signal.removeEventListener('abort', stop);
-      const because = complained.trim() || 'its process exited without a result';
-      resolve((parseJsonOrNull(said) as Answer | null) ?? { kind: 'failed', because });
-    });
-    child.stdin.on('error', () => {}).end(JSON.stringify(orders));
+  const conditions = file.endsWith('.ts') ? ['--conditions=source'] : [];
+  let answer = '';
+  let errors = '';
+  const { error, exceeded } = await runToEnd(process.execPath, ['--no-warnings', ...conditions, file], {
+    cwd: '/',
+    env: { IDUNN_ACTIVATION: activation },
+    input: JSON.stringify(orders),
+    limitMs,
+    timers: workTimers(timers),
+    signal,
+    kill: 'SIGKILL',
+    onSpawn: (child) => backgroundWork.getStore()?.addChild(child),
+    onStdout(text) {
+      answer = (answer + text).slice(0, answerLimit);
+    },
+    onStderr(text) {
+      errors = (errors + text).slice(-OUTPUT_LIMIT);
+    },
   });
+  if (exceeded === 'time') errors = `it took more than ${limitMs / 60_000} minutes`;
+  if (error?.errno !== undefined) errors += error.message;
+  const because = errors.trim() || 'its process exited without a result';
+  return (parseJsonOrNull(answer) as Answer | null) ?? { kind: 'failed', because };
 }

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import type { Stats } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { outputOf } from '../programs/run.ts';
 import { ON_WINDOWS } from '../system/platform.ts';
 import { type Untrusted, untrustedByLists } from './access-list.ts';
 import { libc } from './libc.ts';
@@ -12,7 +11,7 @@ export type { Untrusted };
 const [GROUP_WRITES, OTHERS_WRITE, STICKY] = [0o020, 0o002, 0o1000];
 /** The same limit as the kernel's. */
 const LINK_LIMIT = 40;
-const GETENT = { timeout: 5_000, maxBuffer: 64 * 2 ** 20 };
+const GETENT = { limitMs: 5_000, limitBytes: 64 * 2 ** 20 };
 /** Ubuntu lets its log daemon's group write here, and restores that at each boot. */
 const SYSTEM_LOGS = '/var/log';
 
@@ -131,7 +130,7 @@ async function otherMember(gid: number, uid: number): Promise<string | null> {
 /** Returns `null` if the lookup fails. */
 async function entries(...words: readonly string[]): Promise<readonly (readonly string[])[] | null> {
   try {
-    const { stdout } = await promisify(execFile)('/usr/bin/getent', words, GETENT);
+    const stdout = await outputOf('/usr/bin/getent', words, GETENT);
     return stdout.split('\n').map((line) => line.split(':'));
   } catch (error) {
     const isNotFound = (error as { code?: unknown }).code === 2;

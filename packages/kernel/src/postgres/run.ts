@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process';
 import { basename } from 'node:path';
 import { backgroundWork } from '../helper/background.ts';
+import { runToEnd } from '../programs/run.ts';
 
 /** Room for the table of contents of a dump with about a million objects. */
 const OUTPUT_LIMIT_BYTES = 128 * 1024 * 1024;
@@ -14,6 +14,7 @@ export interface ProgramRun {
   /** libpq's variables, such as `PGHOST`. They name the database, so that no password is an argument. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  /** How long the program may run. With 0, there is no limit. */
   readonly deadlineMs?: number;
 }
 
@@ -31,16 +32,17 @@ export const environmentOf = ({ variables }: ProgramRun): NodeJS.ProcessEnv => (
 });
 
 /** Runs one program to its end, and returns its output. Throws `PostgresError` with the start of its error output. */
-export function runProgram(program: string, argv: readonly string[], run: ProgramRun = {}): Promise<string> {
-  const { signal, deadlineMs: timeout = PROGRAM_DEADLINE_MS } = run;
-  const options = { env: environmentOf(run), timeout, signal, maxBuffer: OUTPUT_LIMIT_BYTES };
-  return new Promise((resolve, reject) => {
-    const child = execFile(program, argv, options, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else reject(new PostgresError(stderr.trim().slice(0, STDERR_LIMIT) || `${basename(program)}: ${error.message}`));
-    });
-    backgroundWork.getStore()?.addChild(child);
+export async function runProgram(program: string, argv: readonly string[], run: ProgramRun = {}): Promise<string> {
+  const { signal, deadlineMs = PROGRAM_DEADLINE_MS } = run;
+  const { error, stdout, stderr } = await runToEnd(program, argv, {
+    env: environmentOf(run),
+    signal,
+    ...(deadlineMs !== 0 && { limitMs: deadlineMs }),
+    limitBytes: OUTPUT_LIMIT_BYTES,
+    onSpawn: (child) => backgroundWork.getStore()?.addChild(child),
   });
+  if (error === null) return stdout;
+  throw new PostgresError(stderr.trim().slice(0, STDERR_LIMIT) || `${basename(program)}: ${error.message}`);
 }
 
 export interface DumpRun extends ProgramRun {

@@ -1,6 +1,5 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
+import { outputOf, type ProgramError } from '@idunn/kernel/programs';
 
 /** If the account database does not respond within this time, the account is unknown, not absent (I10). */
 const PATIENCE_MS = 5_000;
@@ -27,7 +26,7 @@ export async function uidOf(login: string): Promise<Evidence<number>> {
 /** Looks up the login name of a uid. It only labels the requester, so the timeout is short. */
 export async function loginOf(uid: number): Promise<Evidence<string>> {
   try {
-    const { stdout } = await promisify(execFile)('getent', ['passwd', String(uid)], { timeout: LOGIN_PATIENCE_MS });
+    const stdout = await outputOf('getent', ['passwd', String(uid)], { limitMs: LOGIN_PATIENCE_MS });
     const [login = '', , found] = stdout.split(':', 3);
     return found === String(uid) ? seen(login) : unknown(`getent said: ${stdout.trim()}`);
   } catch (error) {
@@ -44,12 +43,12 @@ async function entryOf<T>(
 ): Promise<Evidence<T>> {
   if (!/^[a-z_][a-z0-9_.-]{0,255}\$?$/i.test(name)) return unknown(`${name} is not a valid user or group name`);
   try {
-    const { stdout } = await promisify(execFile)('getent', [database, name], { timeout: PATIENCE_MS });
+    const stdout = await outputOf('getent', [database, name], { limitMs: PATIENCE_MS });
     const fields = stdout.split('\n', 1)[0]?.split(':') ?? [];
     const found = fields[0] === name ? read(fields) : null;
     return found === null ? unknown(`getent said: ${stdout.trim()}`) : seen(found);
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException & { code?: unknown };
-    return (code as unknown) === NOT_FOUND ? absent : unknown(message);
+    const { code, message } = error as ProgramError;
+    return code === NOT_FOUND ? absent : unknown(message);
   }
 }

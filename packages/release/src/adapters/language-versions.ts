@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process';
 import { open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { runToEnd } from '@idunn/kernel/programs';
 
 const LANGUAGE = /^(?:python|node(?:js)?|ruby|bun|java)[\d.]*(?:\.exe)?$/;
 const NOBODY = { uid: 65_534, gid: 65_534 };
@@ -10,7 +10,7 @@ const ANSWER_MS = 10_000;
 export class LanguageVersions {
   readonly #known = new Map<string, { readonly stamp: string; readonly version: Promise<string | undefined> }>();
 
-  /** By path. A program that is no known language, or does not answer, is left out. */
+  /** Returns the versions by path. A program that is no known language, or does not answer, is left out. */
   async of(paths: readonly string[]): Promise<Record<string, string>> {
     const versions: Record<string, string> = {};
     for (const path of new Set(paths)) {
@@ -35,10 +35,9 @@ async function askVersion(path: string): Promise<string | undefined> {
   // A version manager's shim answers differently in each directory, and a wrapper may do anything.
   if (await isScript(path)) return undefined;
   // The file may belong to another user, so root does not run it.
-  const options = { cwd: '/', env: {}, timeout: ANSWER_MS, ...(process.geteuid?.() === 0 && NOBODY) };
-  return new Promise((resolve) => {
-    execFile(path, ['--version'], options, (_, output) => resolve(/\d+(?:\.\d+)*/.exec(output)?.[0]));
-  });
+  const options = { cwd: '/', env: {}, limitMs: ANSWER_MS, ...(process.geteuid?.() === 0 && NOBODY) };
+  const { stdout } = await runToEnd(path, ['--version'], options);
+  return /\d+(?:\.\d+)*/.exec(stdout)?.[0];
 }
 
 async function isScript(path: string): Promise<boolean> {

@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { runToEnd } from '@idunn/kernel/programs';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { syncPath } from './files.ts';
 
@@ -16,8 +15,5 @@ export async function syncAll(paths: readonly string[]): Promise<void> {
 }
 
 /** Node has no `syncfs`. After a failure, the single syncs tell whether one of the files is affected. */
-const syncsAround = (path: string): Promise<boolean> =>
-  promisify(execFile)('/bin/sync', ['-f', '--', path], { env: {} }).then(
-    () => true,
-    () => false,
-  );
+const syncsAround = async (path: string): Promise<boolean> =>
+  (await runToEnd('/bin/sync', ['-f', '--', path], { env: {} })).error === null;

@@ -1,11 +1,10 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { appendFile, chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { PinnedTool } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
+import { runToEnd } from '@idunn/kernel/programs';
 import { z } from 'zod';
 import type { ToolInstaller } from '../ports/tool-port.ts';
 import { gapsOf } from './gaps.ts';
@@ -72,19 +71,17 @@ export async function openInstaller(
   const env = { ...mirrors.variables, PATH: '/usr/bin:/bin', HOME: work, MAMBA_ROOT_PREFIX: join(work, 'conda') };
 
   async function run(file: string, ...words: readonly string[]): Promise<Buffer> {
-    const running = promisify(execFile)(file, words, {
-      maxBuffer: LIMITS.outputBytes,
+    const result = await runToEnd(file, words, {
       env,
       cwd: work,
       signal,
-      encoding: 'buffer',
+      limitBytes: LIMITS.outputBytes,
+      limitMs: LIMITS.timeMs,
+      timers: workTimers(systemTimers),
+      onSpawn: (child) => backgroundWork.getStore()?.addChild(child),
     });
-    backgroundWork.getStore()?.addChild(running.child);
-    const cancel = workTimers(systemTimers).after(LIMITS.timeMs, () => running.child.kill());
-    const { stdout } = await running.finally(cancel).catch((error: Error & { stdout?: Buffer; stderr?: Buffer }) => {
-      throw new Error((String(error.stderr ?? '') || String(error.stdout ?? '') || error.message).trim().slice(-600));
-    });
-    return stdout;
+    if (result.error === null) return result.stdoutBytes;
+    throw new Error((result.stderr || result.stdout || result.error.message).trim().slice(-600));
   }
 
   async function micromamba(...words: readonly string[]): Promise<string> {

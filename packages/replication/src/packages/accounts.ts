@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { Plan } from '@idunn/config';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 import { accountOf, groupOf } from '@idunn/release';
 import type { MemberContext } from './member.ts';
 
@@ -43,7 +42,7 @@ export async function makeAccounts(plan: Plan, log: MemberContext['log']): Promi
     const name = words.at(-1) ?? '';
     if ((await find(name)).kind !== 'absent') continue;
     try {
-      await promisify(execFile)(findProgram(program, SYSTEM_PROGRAMS) ?? program, words, { timeout: LIMIT_MS });
+      await outputOf(findProgram(program, SYSTEM_PROGRAMS) ?? program, words, { limitMs: LIMIT_MS });
       log.info({ part: 'packages', target: plan.target }, `ran ${argv.join(' ')}`);
     } catch (error) {
       const said = (error as Error).message.trim().split('\n').at(-1);

@@ -1,10 +1,9 @@
-import { execFile } from 'node:child_process';
 import { access, chmod, constants, lstat, mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { CopyContext } from '@idunn/kernel/helper';
 import { pin, removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import { isThere, SIDE_FILES } from '@idunn/kernel/state-files';
 import { giveEntries } from '@idunn/system';
 import { runCopier } from '../copy/run-copier.ts';
@@ -83,7 +82,7 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, c
   await using top = await pin(to);
   if (top !== null && process.geteuid?.() === 0) await giveEntries(top, { uid, gid });
   await chmod(join(to, store.path), mode);
-  await promisify(execFile)('sync', ['-f', draft], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  await outputOf('sync', ['-f', draft], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
 }
 
 /** Moves the original's WAL away first, because SQLite would apply it to the new database. */

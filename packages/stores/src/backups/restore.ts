@@ -1,11 +1,10 @@
-import { execFile } from 'node:child_process';
 import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { OwnerClaim, Replaced, ReplaceRequest } from '@idunn/authority';
 import { hasOwnUser } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import { isThere } from '@idunn/kernel/state-files';
 import { takeBack } from '@idunn/system';
 import type { SqliteLease } from '../sqlite-lease/driver.ts';
@@ -178,4 +177,4 @@ export async function carry(from: string, incoming: string, id: string): Promise
 }
 
 const run = (program: string, ...words: readonly string[]): Promise<unknown> =>
-  promisify(execFile)(program, words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
+  outputOf(program, words, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });

@@ -1,13 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import { giveTo, letPass } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { killServer } from '@idunn/system/sandbox/server';
@@ -60,9 +60,7 @@ export class ServerPlaces {
     for (const directory of [data, scratch, sockets]) undo.defer(() => removeTree(directory));
     for (const directory of [scratch, sockets]) await makeDirectory(directory);
     if (user !== null) await giveTo(sockets, user);
-    await this.#turns.take('template', async () =>
-      promisify(execFile)('/bin/cp', ['-a', await templateIn(roots.data), data]),
-    );
+    await this.#turns.take('template', async () => outputOf('/bin/cp', ['-a', await templateIn(roots.data), data]));
     return { data, scratch, sockets };
   }
 

@@ -1,7 +1,6 @@
 // Finds out whether this machine can make a sandbox, by running one.
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import { type RunsAs, userWords } from '../user/setpriv.ts';
 import { OWN_PROC_AND_DEV, readOnly } from './mounts.ts';
 import { STEP_USER } from './places.ts';
@@ -43,8 +42,7 @@ export async function probeSandbox(
 }
 
 /** Runs a short command. Returns `null` if it succeeds. */
-export const errorOutputOf = ([program = '', ...words]: readonly string[]): Promise<string | null> =>
-  promisify(execFile)(program, words, { cwd: '/', env: {}, timeout: PROBE_MS }).then(
-    () => null,
-    (error: Error & { readonly stderr?: string }) => error.stderr?.trim() || messageOf(error),
-  );
+export async function errorOutputOf([program = '', ...words]: readonly string[]): Promise<string | null> {
+  const { error, stderr } = await runToEnd(program, words, { cwd: '/', env: {}, limitMs: PROBE_MS });
+  return error === null ? null : stderr.trim() || error.message;
+}

@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { promisify } from 'node:util';
 import { type Refusal, refusal } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 
 /** Kernel settings that stop ordinary users from creating user namespaces, each with its remedy. */
 const RULES = [
@@ -63,8 +62,8 @@ export function unable({ said, version, uid, setting }: Failure): Refusal {
 
 /** Gathers the facts on this machine and explains the failure. */
 export async function whyUnable(bubblewrap: string, uid: number, said: string): Promise<Refusal> {
-  const version = await promisify(execFile)(bubblewrap, ['--version'], { env: {}, timeout: 5_000 }).then(
-    ({ stdout }) => stdout.trim().slice(0, 100),
+  const version = await outputOf(bubblewrap, ['--version'], { env: {}, limitMs: 5_000 }).then(
+    (stdout) => stdout.trim().slice(0, 100),
     () => 'this bubblewrap',
   );
   return unable({ said, version, uid, setting: readSetting });

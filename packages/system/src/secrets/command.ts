@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import type { CommandSecret } from '@idunn/config';
 import {
   killGroup,
@@ -14,6 +13,7 @@ import {
 } from '@idunn/kernel';
 import { onlyThese, withNothing } from '@idunn/kernel/helper';
 import { PathTrust } from '@idunn/kernel/ownership';
+import { runToEnd } from '@idunn/kernel/programs';
 import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import { windowsCommand } from '../batch-file.ts';
 
@@ -37,38 +37,26 @@ export async function runSecretCommand(
   }
   const command = windowsCommand(program, words);
   if ('fault' in command) return failed(`cannot be started: ${command.fault}`);
-  const child = withNothing((nothing) =>
-    spawn(command.program, command.words, {
+  const { error, exceeded, code, signal, stdoutBytes } = await withNothing((nothing) =>
+    runToEnd(command.program, command.words, {
       cwd: ON_WINDOWS ? windowsDirectory() : '/',
       env: ON_WINDOWS ? withWindowsVariables(environment) : { PATH, ...environment },
       windowsVerbatimArguments: command.windowsVerbatimArguments,
       // Without a terminal, a command that wants a password fails at once.
       ...OWN_GROUP,
+      kill: killGroup,
       stdio: onlyThese(['ignore', 'pipe', 'ignore'], nothing),
+      limitBytes: SECRET_LIMIT_BYTES,
+      limitMs: timeoutMs,
+      timers,
     }),
   );
-  const { promise, resolve } = Promise.withResolvers<Outcome<Buffer>>();
-  let output = Buffer.alloc(0);
-  const giveUp = (how: string): void => {
-    resolve(failed(how));
-    child.stdout?.destroy();
-    try {
-      killGroup(child);
-    } catch {
-      // The remaining processes of its group belong to another user.
-    }
-  };
-  const late = `did not end within ${timeoutMs} ms (secret.${name}.timeout_ms in the binding)`;
-  const withdraw = timers.after(timeoutMs, () => giveUp(late));
-  child.stdout?.on('data', (chunk: Buffer) => {
-    output = Buffer.concat([output, chunk]);
-    if (output.length > SECRET_LIMIT_BYTES) giveUp(`printed more than ${SECRET_LIMIT_BYTES} bytes`);
-  });
-  child.on('error', ({ code }: NodeJS.ErrnoException) => resolve(failed(`cannot be started: ${code}`)));
-  child.on('close', (code, signal) => {
-    const value = bareLine(output);
-    if (code !== 0) resolve(failed(code === null ? `was ended by ${signal}` : `ended with exit status ${code}`));
-    else resolve(value.length === 0 ? failed('printed nothing') : ok(value));
-  });
-  return promise.finally(withdraw);
+  if (exceeded === 'time') {
+    return failed(`did not end within ${timeoutMs} ms (secret.${name}.timeout_ms in the binding)`);
+  }
+  if (exceeded === 'output') return failed(`printed more than ${SECRET_LIMIT_BYTES} bytes`);
+  if (error?.errno !== undefined) return failed(`cannot be started: ${error.code}`);
+  if (code !== 0) return failed(code === null ? `was ended by ${signal}` : `ended with exit status ${code}`);
+  const value = bareLine(stdoutBytes);
+  return value.length === 0 ? failed('printed nothing') : ok(value);
 }

@@ -1,15 +1,14 @@
-import { execFile } from 'node:child_process';
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/init';
 import { digestBytes, type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 import { accountOf } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drafted } from './draft.ts';
 
-export const USERADD = { timeout: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
+export const USERADD = { limitMs: 30_000, env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' } };
 
 /** Writes the binding that the operator previewed. It is written last, so that everything it names exists. */
 export async function addService(
@@ -70,7 +69,7 @@ export async function makeStateDirectories([state, ...inside]: readonly string[]
 export async function makeUsers(users: readonly string[]): Promise<void> {
   for (const [at, name] of users.entries()) {
     const [program, ...words] = useradd(name, at === 0 ? null : (users[0] ?? null));
-    if ((await accountOf(name)).kind !== 'seen') await promisify(execFile)(program, words, USERADD);
+    if ((await accountOf(name)).kind !== 'seen') await outputOf(program, words, USERADD);
   }
 }
 

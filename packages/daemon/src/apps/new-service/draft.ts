@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
 import { lstat, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
 import { parseBinding } from '@idunn/config';
 import {
@@ -16,6 +14,7 @@ import {
   valueAt,
 } from '@idunn/init';
 import { digestBytes, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 import type { DraftAnswer } from '@idunn/release';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -172,8 +171,6 @@ async function obstaclesOf(
 
 async function ask<T>(program: URL, request: unknown, signal: AbortSignal): Promise<T> {
   const file = fileURLToPath(program);
-  const options = { signal, timeout: ANSWER_MS, maxBuffer: ANSWER_LIMIT_BYTES };
-  const running = promisify(execFile)(process.execPath, [...process.execArgv, file], options);
-  running.child.stdin?.on('error', () => undefined).end(JSON.stringify(request));
-  return JSON.parse((await running).stdout) as T;
+  const options = { input: JSON.stringify(request), signal, limitMs: ANSWER_MS, limitBytes: ANSWER_LIMIT_BYTES };
+  return JSON.parse(await outputOf(process.execPath, [...process.execArgv, file], options)) as T;
 }

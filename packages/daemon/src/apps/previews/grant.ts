@@ -1,15 +1,14 @@
 // Writes a preview's bindings with their users, directories and secrets, and deletes them again.
 
-import { execFile } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Requester } from '@idunn/authority';
 import { type BindingDocument, bindTogether, isStaticBinding, type PreviewSettings, sourceOf } from '@idunn/config';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { outputOf } from '@idunn/kernel/programs';
 import { accountOf } from '@idunn/release';
 import { grantBinding, recordGrant, USERADD } from '../new-service/add.ts';
 import { addressOf } from './address.ts';
@@ -163,5 +162,5 @@ export async function revoke(deps: PreviewDeps, { target, user, root }: PreviewM
   // Each read of the bindings gives a service its key, also between its removal and here.
   await context.fleet.read();
   await context.keyring.remove(target);
-  if ((await accountOf(user)).kind !== 'absent') await promisify(execFile)('userdel', [user], USERADD);
+  if ((await accountOf(user)).kind !== 'absent') await outputOf('userdel', [user], USERADD);
 }

@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import type { NotifierFile } from '@idunn/config';
+import { runToEnd } from '@idunn/kernel/programs';
 import { explained } from './address.ts';
 import type { IncidentNotice } from './message.ts';
 import type { NotifyChannel } from './notifier.ts';
@@ -76,26 +77,23 @@ async function post(
  * Runs a notifier in its own process group, with the notice on standard input and only PATH in its environment. A
  * failure or timeout kills the whole group, so that retries do not pile up processes.
  */
-function run(argv: readonly string[], body: string, limit: AbortSignal): Promise<string> {
+async function run(argv: readonly string[], body: string, limit: AbortSignal): Promise<string> {
   const [program = '', ...words] = argv;
-  return new Promise<string>((resolve, reject) => {
-    const child = spawn(program, words, {
-      env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-    });
-    const end = (): void => endGroup(child);
-    limit.addEventListener('abort', end);
-    child.on('error', reject);
-    child.on('exit', (code, signal) => {
-      limit.removeEventListener('abort', end);
-      if (code === 0) return resolve('the command ended with 0');
-      end();
-      reject(new Error(`the command ended with ${signal ?? code}`));
-    });
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(body);
+  const { error, code, signal } = await runToEnd(program, words, {
+    env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+    input: body,
+    signal: limit,
+    kill: endGroup,
+    onSpawn(child) {
+      child.on('exit', (exitCode) => {
+        if (exitCode !== 0) endGroup(child);
+      });
+    },
   });
+  if (error === null) return 'the command ended with 0';
+  throw error.errno === undefined ? new Error(`the command ended with ${signal ?? code}`) : error;
 }
 
 /** Kills the child's process group. The group's id cannot be reused while any process in it lives. */

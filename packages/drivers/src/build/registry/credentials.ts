@@ -1,7 +1,7 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import type { SecretGrant } from '@idunn/config';
 import { isErrno, messageOf, type Outcome, ok } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import { bareLine } from '@idunn/kernel/text';
 import { jsonOf } from '@idunn/release';
 import { readSecret, type SecretSources } from '@idunn/system';
@@ -80,11 +80,11 @@ export async function readLogin(
   return token.ok ? ok(`${user}:${bareLine(token.value).toString()}`) : token;
 }
 
-/** Asked at each login, because such a login expires: ECR's after twelve hours. Empty if the helper fails. */
-const askHelper = (program: string, server: string): Promise<Buffer> =>
-  new Promise((resolve) => {
-    const options = { encoding: 'buffer', timeout: HELPER_LIMIT_MS, killSignal: 'SIGKILL' } as const;
-    execFile(program, ['get'], options, (error, out) => resolve(error === null ? out : Buffer.alloc(0)))
-      .stdin?.on('error', () => undefined)
-      .end(server);
-  });
+/**
+ * Asks a credential helper, and returns nothing if it fails. Each login asks anew, because the answer expires: ECR's
+ * after twelve hours.
+ */
+async function askHelper(program: string, server: string): Promise<Buffer> {
+  const result = await runToEnd(program, ['get'], { input: server, limitMs: HELPER_LIMIT_MS, kill: 'SIGKILL' });
+  return result.error === null ? result.stdoutBytes : Buffer.alloc(0);
+}

@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
 import { realpath, stat } from 'node:fs/promises';
 import { delimiter, dirname, join, relative, sep } from 'node:path';
-import { promisify } from 'node:util';
 import type { HostNativeGrant } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import { isClosed } from '@idunn/system';
 import { userWords } from '@idunn/system/user/setpriv';
 import { giveHome, giveToSteps, letThrough, showToSteps } from '../bubblewrap/ownership.ts';
@@ -86,12 +85,8 @@ async function firstBarred(words: readonly string[], paths: readonly string[]): 
   for (const path of new Set(paths)) {
     // A missing path is left for the step to report.
     if ((await stat(path).catch(() => null)) === null) continue;
-    const look = promisify(execFile)(file, [...rest, '/usr/bin/test', '-x', path], { env: {}, timeout: LOOK_MS });
-    const enters = await look.then(
-      () => true,
-      () => false,
-    );
-    if (!enters) return path;
+    const look = await runToEnd(file, [...rest, '/usr/bin/test', '-x', path], { env: {}, limitMs: LOOK_MS });
+    if (look.error !== null) return path;
   }
   return null;
 }

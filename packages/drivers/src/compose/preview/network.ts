@@ -4,7 +4,7 @@ import { open, writeFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { z } from 'zod';
-import { runToEnd } from '../program.ts';
+import { runInGroup } from '../program.ts';
 import { readJson, type WithEngine } from '../run/engine-api.ts';
 import type { ContainerAddress } from '../run/website.ts';
 
@@ -68,6 +68,6 @@ export async function linkTo({ host, pid }: ContainerAddress): Promise<Outcome<u
 async function run(command: string): Promise<Outcome<unknown>> {
   const [program = '', ...words] = command.split(' ');
   const signal = AbortSignal.timeout(COMMAND_MS);
-  const { code, stderr } = await runToEnd([program, ...words], { PATH: DIRECTORIES.join(':') }, { signal });
+  const { code, stderr } = await runInGroup([program, ...words], { PATH: DIRECTORIES.join(':') }, { signal });
   return code === 0 ? ok('done') : refused(refusal('isolation-unavailable', `${command} failed: ${stderr.trim()}`));
 }

@@ -9,7 +9,7 @@ import { isDirectory, makeDirectory, namesIn, placePrivate, readOwnIfThere } fro
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { projectDirectory } from '../names.ts';
-import { runToEnd } from '../program.ts';
+import { runInGroup } from '../program.ts';
 import { type InspectedContainer, serviceOf } from './engine.ts';
 
 /** For each service. The one that ran longest stays too, so that restarts do not push data out. */
@@ -96,7 +96,7 @@ async function move(from: string, to: string, signal: AbortSignal): Promise<void
 
 /** Keeps owners, modes and links, and follows none. */
 export async function copyTree(from: string, to: string, signal: AbortSignal): Promise<void> {
-  const ended = await runToEnd(['cp', '-a', '--', from, to], { PATH: '/usr/bin:/bin' }, { signal });
+  const ended = await runInGroup(['cp', '-a', '--', from, to], { PATH: '/usr/bin:/bin' }, { signal });
   if (ended.code !== 0) throw new Error(ended.stderr.trim().slice(-500));
 }
 

@@ -1,10 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { Timers } from '@idunn/kernel';
+import { outputOf } from '@idunn/kernel/programs';
 import { enter, type Hierarchy, makeGroup, ownGroup, parseHierarchies, standingIn } from '@idunn/system';
 
 /** The daemon's own group below the delegated one. It matches `DelegateSubgroup=` in the unit. */
@@ -86,7 +86,7 @@ async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Pro
   const unit = `idunn-${fleet}.scope`;
   const manager = process.geteuid?.() === 0 ? '--system' : '--user';
   const words = [manager, 'show', '--property=ControlGroup', '--value', unit];
-  const { stdout } = await promisify(execFile)('systemctl', words, { timeout: ANSWER_MS });
+  const stdout = await outputOf('systemctl', words, { limitMs: ANSWER_MS });
   const standing = stdout.trim();
   // At shutdown the daemon must stop first, or it would restart what systemd stops. Disks and network stop last.
   const order = [`Before=idunn-${fleet}.service`, 'After=basic.target network.target'];

@@ -1,7 +1,7 @@
-import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join, win32 } from 'node:path';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import { placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { commandLine } from './command-line.ts';
 
@@ -23,14 +23,11 @@ export type Scheduler = (...words: readonly string[]) => Promise<TaskAnswer>;
 
 export const schedulerIn =
   (systemRoot: string): Scheduler =>
-  (...words) =>
-    new Promise((resolve) => {
-      const options = { timeout: ANSWER_MS, windowsHide: true };
-      execFile(join(systemRoot, 'System32', 'schtasks.exe'), words, options, (error, stdout, stderr) => {
-        const code = error === null ? 0 : typeof error.code === 'number' ? error.code >>> 0 : null;
-        resolve({ code, text: error === null ? stdout : stderr.trim() || error.message });
-      });
-    });
+  async (...words) => {
+    const program = join(systemRoot, 'System32', 'schtasks.exe');
+    const { error, code, stdout, stderr } = await runToEnd(program, words, { limitMs: ANSWER_MS, windowsHide: true });
+    return { code: code === null ? null : code >>> 0, text: error === null ? stdout : stderr.trim() || error.message };
+  };
 
 /** Whether a task may start by itself. */
 export async function taskState(ask: Scheduler, name: string): Promise<Evidence<'enabled' | 'disabled' | 'missing'>> {

@@ -1,24 +1,24 @@
-import { execFile } from 'node:child_process';
 import { findProgram, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import type { DriverTrial } from '@idunn/system';
 import { replaceTable } from './table.ts';
 
 const PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin';
 const NOT_INSTALLED = 'The program nft is not installed.';
-const LIMITS = { timeout: 10_000, killSignal: 'SIGKILL', maxBuffer: 64 * 1_024 * 1_024 } as const;
+const LIMITS = { limitMs: 10_000, kill: 'SIGKILL', limitBytes: 64 * 1_024 * 1_024 } as const;
 
 /** Runs nft with these arguments, and returns its output. */
 export type Nft = (words: readonly string[]) => Promise<Outcome<string>>;
 
-export const runNft: Nft = (words) =>
-  new Promise((resolve) => {
-    const found = findProgram('nft', PLACES);
-    if (found === null) return resolve(refused(refusal('firewall-not-applied', NOT_INSTALLED)));
-    execFile(found, words, { ...LIMITS, env: { PATH: PLACES, LC_ALL: 'C' } }, (error, printed, complaint) => {
-      const why = complaint.trim().split('\n')[0] || `it ended with ${error?.signal ?? error?.code}`;
-      resolve(error === null ? ok(printed) : refused(refusal('firewall-not-applied', `nft: ${why}`)));
-    });
-  });
+export const runNft: Nft = async (words) => {
+  const found = findProgram('nft', PLACES);
+  if (found === null) return refused(refusal('firewall-not-applied', NOT_INSTALLED));
+  const env = { PATH: PLACES, LC_ALL: 'C' };
+  const { error, signal, stdout, stderr } = await runToEnd(found, words, { ...LIMITS, env });
+  if (error === null) return ok(stdout);
+  const why = stderr.trim().split('\n')[0] || `it ended with ${error.code ?? signal}`;
+  return refused(refusal('firewall-not-applied', `nft: ${why}`));
+};
 
 /** Asks the kernel to validate a table like Idunn's, without creating it. */
 export async function tryFirewall(fleet: string): Promise<DriverTrial> {

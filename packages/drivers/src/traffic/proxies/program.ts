@@ -1,5 +1,5 @@
-import { execFile } from 'node:child_process';
 import { PathTrust } from '@idunn/kernel/ownership';
+import { runToEnd } from '@idunn/kernel/programs';
 
 const RUN_MS = 30_000;
 
@@ -10,9 +10,6 @@ export async function runProxy(
 ): Promise<{ ok: boolean; said: string }> {
   const untrusted = await new PathTrust().check(program);
   if (untrusted !== null) return { ok: false, said: `${program} is not run, because ${untrusted.because}` };
-  return new Promise((done) => {
-    execFile(program, words, { cwd: '/', env: { LC_ALL: 'C' }, timeout: RUN_MS }, (error, out, err) =>
-      done({ ok: error === null, said: (out + err).trim().replaceAll('\n', '; ') || (error?.message ?? '') }),
-    );
-  });
+  const { error, stdout, stderr } = await runToEnd(program, words, { cwd: '/', env: { LC_ALL: 'C' }, limitMs: RUN_MS });
+  return { ok: error === null, said: (stdout + stderr).trim().replaceAll('\n', '; ') || (error?.message ?? '') };
 }

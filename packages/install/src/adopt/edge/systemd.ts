@@ -1,9 +1,7 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { chmod, mkdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { text as textOf } from 'node:stream/consumers';
 import { replaceFile } from '@idunn/kernel';
+import { runToEnd } from '@idunn/kernel/programs';
 import type { InstallEnvironment } from '../../system/context.ts';
 import { listOf } from '../fitness.ts';
 import { commandOf, type Properties, systemctlOf, type UnitName } from '../service.ts';
@@ -13,14 +11,14 @@ import { commandOf, type Properties, systemctlOf, type UnitName } from '../servi
  * throws with its error output.
  */
 async function runApart(name: string, program: string, argv: readonly string[]): Promise<string> {
-  const child = spawn(program, argv, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  const [out, said, [code, signal]] = await Promise.all([
-    textOf(child.stdout),
-    textOf(child.stderr),
-    once(child, 'exit'),
-  ]);
-  if (code === 0) return out;
-  throw new Error(`${name}: ${said.trim().replace(/\.$/, '') || `it ended with ${code ?? signal}`}`);
+  const { error, code, signal, stdout, stderr } = await runToEnd(program, argv, {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    limitBytes: Number.POSITIVE_INFINITY,
+  });
+  if (error === null) return stdout;
+  if (error.errno !== undefined) throw error;
+  throw new Error(`${name}: ${stderr.trim().replace(/\.$/, '') || `it ended with ${code ?? signal}`}`);
 }
 
 /** Runs a systemctl command against the unit's manager. */

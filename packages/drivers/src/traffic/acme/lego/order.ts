@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { AcmeAuthority } from '@idunn/config';
 import { type Clock, messageOf, NETWORK_VARIABLES } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { runToEnd } from '@idunn/kernel/programs';
 import { openMirrors } from '@idunn/release';
 import { makeDirectory, namesIn, readIfThere } from '@idunn/system/files';
 import { OrderError } from '../problems.ts';
@@ -81,7 +81,12 @@ function argumentsOf({ authority, name, provider, lego }: WildcardOrder, major: 
 }
 
 /** If the daemon dies, lego ends at its next line of output, because the pipe is closed. */
-function runLego(program: string, argv: readonly string[], order: WildcardOrder, site: LegoSite): Promise<string> {
+async function runLego(
+  program: string,
+  argv: readonly string[],
+  order: WildcardOrder,
+  site: LegoSite,
+): Promise<string> {
   const cwd = legoHome(site.state, order.name);
   const env = {
     ...order.settings,
@@ -91,19 +96,23 @@ function runLego(program: string, argv: readonly string[], order: WildcardOrder,
     LEGO_CA_CERTIFICATES: order.authority.caFile ?? undefined,
   };
   const { signal, clock } = site;
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, argv, { cwd, env, signal, killSignal: 'SIGKILL', stdio: ['ignore', 'pipe', 'pipe'] });
-    let output = '';
-    const keep = (text: string): void => {
-      output = (output + text).slice(-OUTPUT_LIMIT_CHARACTERS);
-    };
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', keep);
-    child.on('error', (error) => keep(error.message));
-    child.on('close', (code) => {
-      if (code === 0) resolve(output);
-      else reject(errorOfLego(output, order.credentials, clock.wallMs()));
-    });
+  let output = '';
+  const keep = (text: string): void => {
+    output = (output + text).slice(-OUTPUT_LIMIT_CHARACTERS);
+  };
+  const { error } = await runToEnd(program, argv, {
+    cwd,
+    env,
+    signal,
+    kill: 'SIGKILL',
+    stdio: ['ignore', 'pipe', 'pipe'],
+    onStdout: keep,
+    onStderr: keep,
   });
+  if (error === null) return output;
+  if (error.errno !== undefined) keep(error.message);
+  else if (signal.aborted) keep('The operation was aborted');
+  throw errorOfLego(output, order.credentials, clock.wallMs());
 }
 
 async function storeResult(results: string, { name, authority }: WildcardOrder, site: LegoSite): Promise<void> {

@@ -1,0 +1,2 @@
+export type { ProgramError, ProgramResult, ProgramSettings } from './model.ts';
+export { outputOf, runToEnd } from './run.ts';
