@@ -78,6 +78,7 @@ export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
 export { Loop } from './loop.ts';
 export { isPrivateAddress } from './private-address.ts';
 export { type Outcome, ok, type Refusal, refusal, refused } from './refusal.ts';
+export { RoundLoop } from './round-loop.ts';
 export { sideBySide } from './side-by-side.ts';
 export {
   checkKey,

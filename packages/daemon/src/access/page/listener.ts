@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { PageSettings } from '@idunn/config';
-import { type Outcome, ok, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Outcome, ok, RoundLoop, readPlainFile, refusal, refused, type Timers } from '@idunn/kernel';
 
 const CONNECTIONS_LIMIT = 512;
 const PEM_LIMIT_BYTES = 256 * 1024;
@@ -43,18 +43,16 @@ export async function listenForPage(
     server.maxConnections = CONNECTIONS_LIMIT;
     await once(server.listen({ ...listen }), 'listening');
     server.on('error', onFault);
-    let withdraw = (): void => undefined;
-    const reread = (file: string): void => {
-      withdraw = timers.after(REREAD_MS, () => {
-        reread(file);
-        readPair(file)
-          .then((pair) => secure?.setSecureContext(pair))
-          .catch(onFault);
-      });
-    };
-    if (cert_file !== undefined) reread(cert_file);
+    const rereading = new RoundLoop(timers, () => {
+      if (cert_file === undefined) return null;
+      readPair(cert_file)
+        .then((pair) => secure?.setSecureContext(pair))
+        .catch(onFault);
+      return REREAD_MS;
+    });
+    if (secure !== null) rereading.runIn(REREAD_MS);
     const close = (): void => {
-      withdraw();
+      void rereading.stop();
       server.close().closeAllConnections();
     };
     return ok({ origin: originOfSettings(settings), port: (server.address() as AddressInfo).port, close });

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EngineApi } from '@idunn/authority';
 import type { DoctorCheck, TargetStatus } from '@idunn/client';
-import { holdLock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { holdLock, type Outcome, ok, RoundLoop, refusal, refused, type Timers } from '@idunn/kernel';
 
 /** How soon the death of `idunn adopt` is noticed, in milliseconds. */
 const SWEEP_MS = 2_000;
@@ -26,17 +26,16 @@ const nextOf = (one: Recorded): string =>
 /** The adoptions that are neither finished nor undone. The command advances them; the daemon only tracks them. */
 export class OpenAdoptions {
   readonly #directory: string;
-  readonly #timers: Pick<Timers, 'after'>;
+  readonly #loop: RoundLoop;
   readonly #engine: Pick<EngineApi, 'reportAdoption'>;
   #interrupted: ReadonlyMap<string, Recorded> = new Map();
   /** Each step is resumed only once. If it dies again, an operator must act. */
   readonly #takenUp = new Set<string>();
   #isTakingUp = false;
-  #cancelTimer: (() => void) | null = null;
 
   constructor(state: string, timers: Pick<Timers, 'after'>, engine: Pick<EngineApi, 'reportAdoption'>) {
     this.#directory = join(state, 'adoptions');
-    this.#timers = timers;
+    this.#loop = new RoundLoop(timers, () => this.#resumeInterrupted());
     this.#engine = engine;
   }
 
@@ -56,10 +55,12 @@ export class OpenAdoptions {
 
   /** Starts the periodic check that resumes an `idunn adopt` interrupted by a kill or a reboot. */
   sweep(): void {
-    this.stop();
+    void this.#loop.run();
+  }
+
+  #resumeInterrupted(): number | null {
     // A fleet that never adopted anything needs no timer.
-    if (!existsSync(this.#directory)) return;
-    this.#cancelTimer = this.#timers.after(SWEEP_MS, () => this.sweep());
+    if (!existsSync(this.#directory)) return null;
     this.look();
     for (const { id, phase, again } of this.#interrupted.values()) {
       if (again === undefined || this.#isTakingUp || this.#takenUp.has(`${id} ${phase}`)) continue;
@@ -72,6 +73,7 @@ export class OpenAdoptions {
       child.on('error', ended).on('exit', ended).unref();
       this.look();
     }
+    return SWEEP_MS;
   }
 
   /** Returns the adoptions by target, and opens an incident for each stalled one. */
@@ -97,7 +99,7 @@ export class OpenAdoptions {
   }
 
   stop(): void {
-    this.#cancelTimer?.();
+    void this.#loop.stop();
   }
 
   #isCommandAtWork(): boolean {

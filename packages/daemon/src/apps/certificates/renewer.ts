@@ -8,7 +8,7 @@ import {
   wildcardOver,
 } from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
-import type { Clock, Timers } from '@idunn/kernel';
+import { type Clock, RoundLoop, type Timers } from '@idunn/kernel';
 import { coverageOf } from './coverage.ts';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
 
@@ -22,7 +22,7 @@ export type CertifiedRoute = Pick<RouteContract, 'names' | 'tls' | 'redirect'> &
 export interface KeeperDeps {
   /** Each call throws `MachineSilent` while the machine is silent. */
   readonly acme: Pick<CertificatePort, 'read' | 'order' | 'noteFailure'> & { close?(): void };
-  /** From the last reading of `fleet.toml`. */
+  /** The certificate authority, from the last reading of `fleet.toml`. */
   readonly authority: () => AcmeAuthority | null;
   /** The route of a target's admitted release. */
   readonly routeOf: (target: string) => Promise<CertifiedRoute | null>;
@@ -68,17 +68,21 @@ export class CertificateKeeper {
   /** Initially true, because the last daemon may have died between storing a certificate and reloading the proxy. */
   #mustReload = true;
   #turn: Promise<unknown> = Promise.resolve();
-  #cancelTimer: (() => void) | null = null;
-  #stopped = false;
+  /** A round only queues a look, because looks take turns with the ends of orders. Each look sets the timer. */
+  readonly #loop: RoundLoop;
 
   constructor(deps: KeeperDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => {
+      void this.look().catch(() => undefined);
+      return null;
+    });
   }
 
   /** Reloads these targets' admitted routes. An operator's deployment skips the back-off of a failing name. */
   follow(targets: readonly string[], isDeployed: boolean): void {
     for (const target of targets) this.#changed.set(target, isDeployed || this.#changed.get(target) === true);
-    this.#lookSoon();
+    void this.#loop.run();
   }
 
   /** Starts due orders, and returns the state of every name. The name in `renew` is due at once. */
@@ -87,8 +91,7 @@ export class CertificateKeeper {
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
-    this.#cancelTimer?.();
+    void this.#loop.stop();
     await this.#turn;
     this.#deps.acme.close?.();
     await this.#order?.ended;
@@ -98,18 +101,9 @@ export class CertificateKeeper {
     const done = this.#turn.then(work);
     this.#turn = done.catch((fault: unknown) => {
       if (!(fault instanceof MachineSilent)) this.#deps.log(`the certificates could not be read: ${String(fault)}`);
-      this.#lookIn(AFTER_FAULT_MS);
+      this.#loop.runIn(AFTER_FAULT_MS);
     });
     return done;
-  }
-
-  #lookSoon(): void {
-    if (!this.#stopped) void this.look().catch(() => undefined);
-  }
-
-  #lookIn(delayMs: number): void {
-    this.#cancelTimer?.();
-    if (!this.#stopped) this.#cancelTimer = this.#deps.timers.after(Math.max(1, delayMs), () => this.#lookSoon());
   }
 
   async #look(renew: string | undefined): Promise<readonly KeptName[]> {
@@ -118,7 +112,7 @@ export class CertificateKeeper {
     const names = new Set([...this.#routes.values()].flatMap((route) => route.names));
     if (renew !== undefined && this.#order?.name !== renew) this.#asked.add(renew);
     for (const name of this.#asked) if (!names.has(name)) this.#asked.delete(name);
-    this.#cancelTimer?.();
+    this.#loop.runIn(null);
     if (names.size === 0) return [];
     const wildcards = (await this.#deps.wildcards?.look()) ?? [];
     const kept: KeptName[] = [];
@@ -130,9 +124,9 @@ export class CertificateKeeper {
     }
     const due = kept.filter(({ isOrdering, wildcard }) => isOrdering && wildcard === undefined);
     const next = due.find(({ isValid }) => !isValid) ?? due.toSorted((a, b) => a.atMs - b.atMs)[0];
-    if (next !== undefined && this.#order === null && !this.#stopped) this.#begin(next);
+    if (next !== undefined && this.#order === null && !this.#loop.stopped.aborted) this.#begin(next);
     const waits = kept.flatMap(({ atMs, isOrdering }) => (isOrdering ? [] : [atMs - clock.wallMs()]));
-    this.#lookIn(Math.min(this.#mustReload ? AFTER_FAULT_MS : LOOK_AGAIN_MS, ...waits));
+    this.#loop.runIn(Math.max(1, Math.min(this.#mustReload ? AFTER_FAULT_MS : LOOK_AGAIN_MS, ...waits)));
     return kept;
   }
 
@@ -224,7 +218,7 @@ export class CertificateKeeper {
         if (said.kind === 'fault') await this.#failed(kept, said, asked?.directory ?? '');
         if (said.kind === 'issued') this.#issued(name);
         if (said.kind === 'silent') this.#mustReload = true;
-        this.#lookSoon();
+        void this.#loop.run();
         this.#deps.orderEnded?.();
       }),
     );

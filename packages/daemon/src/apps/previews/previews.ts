@@ -1,7 +1,7 @@
 // The previews of all services: their records, their requests one at a time, and the timers that follow branches.
 import type { Preview } from '@idunn/client';
 import { fleetOn } from '@idunn/config';
-import { ok, pause, Turns } from '@idunn/kernel';
+import { ok, pause, RoundLoop, Turns } from '@idunn/kernel';
 import { targetStatusOf } from '../../access/api/views.ts';
 import { addressOf, previewUrl, whyCaughtByOther, whySameSite } from './address.ts';
 import type { Previews } from './api.ts';
@@ -30,29 +30,28 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   const followed = await RecordCache.open(store, FOLLOWED_KIND, followedSchema);
   const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, changed) };
   const [turns, queued] = [new Turns(), new Set<string>()];
-  const [timers, warnings] = [new Map<string, () => void>(), new Map<string, readonly string[]>()];
+  const [loops, warnings] = [new Map<string, RoundLoop>(), new Map<string, readonly string[]>()];
   let isStopped = false;
 
   function look(service: string): void {
     if (isStopped || queued.has(service)) return;
+    const loop = loops.get(service) ?? new RoundLoop(machine.timers, () => lookInTurn(service));
+    loops.set(service, loop);
+    void loop.run();
+  }
+
+  /** Looks after the service's earlier requests have ended, and returns the delay before the next look. */
+  async function lookInTurn(service: string): Promise<number | null> {
     queued.add(service);
-    timers.get(service)?.();
     const looked = turns.take(service, async () => {
       // A hint that comes during this look asks for another.
       queued.delete(service);
       warnings.set(service, await lookAt(state, service));
     });
-    void looked
-      .catch((err: unknown) => isStopped || log.error({ part: 'previews', err }, service))
-      .finally(() => {
-        const binding = fleet.last.fleet.bindings.get(service)?.binding;
-        timers.get(service)?.();
-        if (isStopped || (binding && !binding.previews && previewsOf(state, service).length === 0)) return;
-        timers.set(
-          service,
-          machine.timers.after(binding?.source.poll ?? LOOK_MS, () => look(service)),
-        );
-      });
+    await looked.catch((err: unknown) => isStopped || log.error({ part: 'previews', err }, service));
+    const binding = fleet.last.fleet.bindings.get(service)?.binding;
+    if (binding && !binding.previews && previewsOf(state, service).length === 0) return null;
+    return binding?.source.poll ?? LOOK_MS;
   }
 
   for (const { service } of records.all()) look(service);
@@ -91,7 +90,7 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
       isStopped = true;
       state.runner.stop();
       changed();
-      for (const withdraw of timers.values()) withdraw();
+      for (const loop of loops.values()) void loop.stop();
     },
   };
 }

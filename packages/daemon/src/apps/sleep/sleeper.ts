@@ -1,6 +1,6 @@
 import type { ServingTarget } from '@idunn/authority';
 import { type RouteMetrics, type Sleep, WAKE_MS } from '@idunn/drivers';
-import { type Clock, type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, RoundLoop, refusal, refused, type Timers, within } from '@idunn/kernel';
 import type { Headroom } from '@idunn/system';
 import { decideSleep, isOver, neededBy, type ServiceAtLook, type SleepPhase, type SleepRelations } from './decide.ts';
 
@@ -16,7 +16,7 @@ export interface SleeperDeps {
   isUsed(): boolean;
   relations(): Promise<ReadonlyMap<string, SleepRelations>>;
   serving(): readonly ServingTarget[];
-  /** A command, a job or an operator's hold keeps it from sleeping. */
+  /** Whether a command, a job or an operator's hold keeps the service from sleeping. */
   isBusy(target: string): Promise<boolean>;
   /** `null` while the router does not answer. */
   traffic(): Promise<readonly Traffic[] | null>;
@@ -39,13 +39,12 @@ export class Sleeper {
   #relations: ReadonlyMap<string, SleepRelations> = new Map();
   /** Resolves after the next look that begins, with whether previews wait for room. */
   #next = Promise.withResolvers<boolean>();
-  #looking: Promise<void> | null = null;
-  #isDue = false;
+  readonly #loop: RoundLoop;
   #isRunning = false;
-  #cancelTimer: (() => void) | null = null;
 
   constructor(deps: SleeperDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => this.#round());
   }
 
   /** Call it once the engine knows what is up. */
@@ -56,14 +55,12 @@ export class Sleeper {
 
   async stop(): Promise<void> {
     this.#isRunning = false;
-    await this.#looking;
-    this.#cancelTimer?.();
+    await this.#loop.stop();
     this.#next.resolve(false);
   }
 
   look(): void {
-    this.#isDue = true;
-    if (this.#isRunning) this.#looking ??= this.#loop();
+    if (this.#isRunning) void this.#loop.run();
   }
 
   /** Keeps the services awake until the result is disposed. A wake that fails or takes too long keeps them too. */
@@ -95,19 +92,12 @@ export class Sleeper {
     };
   }
 
-  async #loop(): Promise<void> {
-    this.#cancelTimer?.();
-    let restMs: number = LOOK_MS.resting;
-    while (this.#isDue && this.#isRunning) {
-      this.#isDue = false;
-      const looked = this.#next;
-      this.#next = Promise.withResolvers();
-      const seen = await this.#look().catch((fault: unknown) => this.#deps.onFault(fault));
-      restMs = seen?.restMs ?? LOOK_MS.resting;
-      looked.resolve(seen?.awaitsRoom === true);
-    }
-    this.#looking = null;
-    this.#cancelTimer = this.#deps.timers.after(restMs, () => this.look());
+  async #round(): Promise<number> {
+    const looked = this.#next;
+    this.#next = Promise.withResolvers();
+    const seen = await this.#look().catch((fault: unknown) => this.#deps.onFault(fault));
+    looked.resolve(seen?.awaitsRoom === true);
+    return seen?.restMs ?? LOOK_MS.resting;
   }
 
   async #look(): Promise<{ readonly restMs: number; readonly awaitsRoom: boolean } | undefined> {
@@ -131,7 +121,7 @@ export class Sleeper {
       if (isStopped && !this.#closed.has(target)) await deps.closeState(target);
       this.#closed[isStopped ? 'add' : 'delete'](target);
     }
-    if (changes.length + evicted.length > 0) this.#isDue = true;
+    if (changes.length + evicted.length > 0) this.look();
     const isMoving = services.some(({ phase, isStopped, isStalled }) => !isOver(phase) && !isStopped && !isStalled);
     const limitsMs = services.flatMap(({ target, phase }) =>
       phase ? [] : (relations.get(target)?.sleepAfterMs ?? []),

@@ -1,6 +1,6 @@
 import type { EngineApi, IncidentCode } from '@idunn/authority';
 import { nextTime, type Schedule } from '@idunn/config';
-import type { Clock, Timers } from '@idunn/kernel';
+import { type Clock, RoundLoop, type Timers } from '@idunn/kernel';
 import { isObstacle } from '@idunn/stores';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { BackupSettings } from './settings.ts';
@@ -48,30 +48,32 @@ export class BackupScheduler {
   readonly #watched = new Map<string, Watched>();
   /** Targets with state whose binding has a fault. */
   readonly #faulty = new Set<string>();
-  readonly #stop = new AbortController();
-  #cancelTimer: (() => void) | null = null;
+  readonly #loop: RoundLoop;
   #working: Promise<void> | null = null;
   #followed: ReadonlyMap<string, boolean> | null = null;
 
   constructor(deps: SchedulerDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => this.#startDueWork());
   }
 
   /** Applies changed bindings and starts due backups. Never waits, so a hung disk still opens an incident. */
   look(): void {
-    if (this.#stop.signal.aborted) return;
+    void this.#loop.run();
+  }
+
+  #startDueWork(): number | null {
     this.#follow();
     this.#working ??= this.#work().finally(() => {
       this.#working = null;
       this.#deps.settled?.();
-      this.#rest();
+      this.#loop.runIn(this.#report());
     });
-    this.#rest();
+    return this.#report();
   }
 
   async stop(): Promise<void> {
-    this.#stop.abort();
-    this.#cancelTimer?.();
+    void this.#loop.stop();
     await this.#working;
   }
 
@@ -139,7 +141,7 @@ export class BackupScheduler {
 
   async #take(target: string, watched: Watched): Promise<void> {
     const { keeper, clock } = this.#deps;
-    const { signal } = this.#stop;
+    const signal = this.#loop.stopped;
     if (signal.aborted) return;
     const taken = await keeper.take({ target, kind: 'scheduled', by: IDUNN }, signal, watched.settings);
     // The program may not have written anything yet: it has just started, or the backup is only on by default.
@@ -162,10 +164,10 @@ export class BackupScheduler {
     this.#deps.log(`the scheduled backup of ${target} failed: ${because}`);
   }
 
-  /** Reports failed and overdue backups, and sets the timer. */
-  #rest(): void {
-    if (this.#stop.signal.aborted) return;
-    const { clock, timers, report } = this.#deps;
+  /** Reports failed and overdue backups, and returns the delay before the next look. */
+  #report(): number | null {
+    if (this.#loop.stopped.aborted) return null;
+    const { clock, report } = this.#deps;
     const nowMs = clock.wallMs();
     let wakeMs = nowMs + LOOK_AGAIN_MS;
     for (const target of this.#faulty) if (!this.#watched.has(target)) report(target, new Map([faultOf(target)]));
@@ -186,8 +188,7 @@ export class BackupScheduler {
       report(target, causes, isOpen ? CODES : obstacles === undefined ? UNRESTORABLE : undefined);
       if (this.#working === null) wakeMs = Math.min(wakeMs, attemptMs(watched));
     }
-    this.#cancelTimer?.();
-    this.#cancelTimer = timers.after(Math.max(1, wakeMs - nowMs), () => this.look());
+    return Math.max(1, wakeMs - nowMs);
   }
 }
 

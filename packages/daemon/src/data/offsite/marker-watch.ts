@@ -1,4 +1,14 @@
-import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
+import {
+  type Clock,
+  messageOf,
+  type Outcome,
+  ok,
+  RoundLoop,
+  refusal,
+  refused,
+  type Timers,
+  within,
+} from '@idunn/kernel';
 import type { LastSeen } from './last-seen.ts';
 import { isOfWholeFleet, markerObject, type StoredMarker } from './markers.ts';
 
@@ -22,19 +32,19 @@ export interface MarkerWatchDeps {
 /** Learns from the bucket which services of this machine were restored on another. */
 export class MarkerWatch {
   readonly #deps: MarkerWatchDeps;
-  readonly #stop = new AbortController();
+  readonly #loop: RoundLoop;
   readonly #listeners = new Set<() => void>();
-  #checking: Promise<Outcome<unknown>> | null = null;
+  #lastRead: Outcome<unknown> = ok(null);
   #waitingSinceMs: number | null = null;
   #isKeyRevoked = false;
-  #cancelCheck: (() => void) | null = null;
   #cancelWait: (() => void) | null = null;
 
   constructor(deps: MarkerWatchDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => this.#round());
   }
 
-  /** Call it before anything may start. */
+  /** Begins to read the markers. Call it before any service may start. */
   async start(): Promise<void> {
     const { isConfigured, seen, clock, timers, log } = this.#deps;
     if (!isConfigured()) return;
@@ -51,8 +61,7 @@ export class MarkerWatch {
   }
 
   stop(): void {
-    this.#stop.abort();
-    this.#cancelCheck?.();
+    void this.#loop.stop();
     this.#cancelWait?.();
   }
 
@@ -79,22 +88,22 @@ export class MarkerWatch {
   }
 
   /** Reads the markers, or joins the read that is under way. From then on it does so regularly. */
-  check(): Promise<Outcome<unknown>> {
-    if (!this.#deps.isConfigured()) return Promise.resolve(ok(null));
-    this.#cancelCheck?.();
-    this.#checking ??= this.#read()
-      .catch((fault: unknown) => refused(refusal('offsite-failed', messageOf(fault))))
-      .finally(() => {
-        this.#checking = null;
-        const waitMs = this.#waitingSinceMs === null || this.#isKeyRevoked ? CHECK_EVERY_MS : FIRST_ANSWER_MS;
-        if (!this.#stop.signal.aborted) this.#cancelCheck = this.#deps.timers.after(waitMs, () => void this.check());
-      });
-    return this.#checking;
+  async check(): Promise<Outcome<unknown>> {
+    if (!this.#deps.isConfigured()) return ok(null);
+    if (this.#loop.stopped.aborted) return refused(refusal('offsite-failed', 'The daemon is stopping.'));
+    await this.#loop.join();
+    return this.#lastRead;
+  }
+
+  async #round(): Promise<number | null> {
+    if (!this.#deps.isConfigured()) return null;
+    this.#lastRead = await this.#read().catch((fault: unknown) => refused(refusal('offsite-failed', messageOf(fault))));
+    return this.#waitingSinceMs === null || this.#isKeyRevoked ? CHECK_EVERY_MS : FIRST_ANSWER_MS;
   }
 
   async #read(): Promise<Outcome<unknown>> {
     const { list, remove, seen, log } = this.#deps;
-    const listed = await list(this.#stop.signal);
+    const listed = await list(this.#loop.stopped);
     if (!listed.ok) {
       if (!['bucket-key-refused', 'bucket-access-denied'].includes(listed.refusal.code)) return listed;
       if (this.#waitingSinceMs === null) await seen.update({ wasDenied: true });
@@ -110,7 +119,7 @@ export class MarkerWatch {
     );
     if (newDrill !== undefined)
       log(`${newDrill.to} restored this fleet while this machine ran; that counts as a drill`);
-    if (drills.length > 0) await remove(drills, this.#stop.signal);
+    if (drills.length > 0) await remove(drills, this.#loop.stopped);
     return listed;
   }
 

@@ -1,7 +1,7 @@
 import type { IncidentCode } from '@idunn/authority';
 import type { StoredBackup } from '@idunn/client';
 import { nextTime, type OffsiteSettings } from '@idunn/config';
-import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Outcome, ok, type Refusal, RoundLoop, refusal, refused, type Timers } from '@idunn/kernel';
 import type { Folders } from './folders.ts';
 import { backupsFor, isOfFleet, newestFirst, secondMachine, upTo } from './layout.ts';
 import type { LocalBackup, LocalBackups } from './local.ts';
@@ -45,8 +45,7 @@ const mayStillRun = ({ schedule }: OffsiteSettings, seenMs: number, nowMs: numbe
 /** Decides when the fleet is backed up and when backups are uploaded, and reports failures. */
 export class OffsiteUploader {
   readonly #deps: UploaderDeps;
-  readonly #stop = new AbortController();
-  #cancelTimer: (() => void) | null = null;
+  readonly #loop: RoundLoop;
   /** Resolves when all running and queued rounds of uploads have ended. */
   #working: Promise<unknown> | null = null;
   #followed: string | undefined;
@@ -67,19 +66,26 @@ export class OffsiteUploader {
 
   constructor(deps: UploaderDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => this.#startDueWork());
   }
 
   /** Applies changed settings and starts due work. Never waits, so a hung upload is still reported as overdue. */
   look(): void {
-    if (this.#stop.signal.aborted) return;
+    void this.#loop.run();
+  }
+
+  #startDueWork(): number | null {
     const settings = this.#follow();
-    if (settings === undefined) return this.#deps.report(new Map());
+    if (settings === undefined) {
+      this.#deps.report(new Map());
+      return null;
+    }
     if (this.#working === null && this.#dueMs <= this.#deps.clock.wallMs()) void this.run(false);
-    this.#rest();
+    return this.#report();
   }
 
   get stopped(): AbortSignal {
-    return this.#stop.signal;
+    return this.#loop.stopped;
   }
 
   get isWorking(): boolean {
@@ -102,7 +108,7 @@ export class OffsiteUploader {
       .then(() => this.#round(withFleet))
       .finally(() => {
         if (this.#working === round) this.#working = null;
-        this.#rest();
+        this.#loop.runIn(this.#report());
       });
     this.#working = round;
     return round;
@@ -121,8 +127,7 @@ export class OffsiteUploader {
   }
 
   async stop(): Promise<void> {
-    this.#stop.abort();
-    this.#cancelTimer?.();
+    void this.#loop.stop();
     await this.#working;
   }
 
@@ -155,14 +160,14 @@ export class OffsiteUploader {
     const waitMs = this.#failure === null ? RETRY_MS.first : Math.min(this.#failure.waitMs * 2, RETRY_MS.longest);
     this.#failure = { because: `${fault.reason} ${fault.remedy}`, waitMs };
     this.#dueMs = Math.min(this.#dueMs, clock.wallMs() + waitMs);
-    if (!this.#stop.signal.aborted) log(`the off-site backup failed: ${fault.reason}`);
+    if (!this.#loop.stopped.aborted) log(`the off-site backup failed: ${fault.reason}`);
     return refused(fault);
   }
 
   /** The targets' backups are uploaded even if that of the fleet fails. */
   async #work(settings: OffsiteSettings, withFleet: boolean): Promise<readonly Refusal[]> {
     const { local, clock, prepare, upload } = this.#deps;
-    const { signal } = this.#stop;
+    const signal = this.#loop.stopped;
     signal.throwIfAborted();
     const { source } = await prepare();
     const faults: Refusal[] = [];
@@ -207,10 +212,10 @@ export class OffsiteUploader {
     return this.#isDeployed ? Math.min(scheduledMs, lastMs + AFTER_DEPLOYMENT_MS) : scheduledMs;
   }
 
-  /** Reports failed and overdue uploads, and sets the timer. */
-  #rest(): void {
-    if (this.#stop.signal.aborted) return;
-    const { clock, timers, report } = this.#deps;
+  /** Reports failed and overdue uploads, and returns the delay before the next look. */
+  #report(): number | null {
+    if (this.#loop.stopped.aborted) return null;
+    const { clock, report } = this.#deps;
     const nowMs = clock.wallMs();
     const causes = new Map<IncidentCode, string>();
     if (this.#lacks !== null) {
@@ -230,7 +235,6 @@ export class OffsiteUploader {
     // An incident from an earlier daemon stays open until a round of uploads has succeeded (I10).
     report(causes, this.#hasTried && this.#failure === null ? undefined : CODES);
     const waitMs = this.#working === null ? Math.min(LOOK_AGAIN_MS, this.#dueMs - nowMs) : LOOK_AGAIN_MS;
-    this.#cancelTimer?.();
-    this.#cancelTimer = timers.after(Math.max(1, waitMs), () => this.look());
+    return Math.max(1, waitMs);
   }
 }

@@ -1,6 +1,6 @@
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import { dailySchedule, dueTime } from '@idunn/config';
-import type { Refusal, Timers } from '@idunn/kernel';
+import { type Refusal, RoundLoop, type Timers } from '@idunn/kernel';
 import { checkTags, type TagCheckDeps } from './check.ts';
 import type { TagsRecord } from './record.ts';
 
@@ -26,10 +26,7 @@ export interface TagFollowerDeps extends TagCheckDeps {
 export class TagFollower {
   readonly #deps: TagFollowerDeps;
   readonly #records: Map<string, TagsRecord>;
-  #cancelTimer: (() => void) | null = null;
-  #working: Promise<void> = Promise.resolve();
-  #isQueued = false;
-  #isStopped = false;
+  readonly #loop: RoundLoop;
 
   constructor(deps: TagFollowerDeps, records: readonly TagsRecord[]) {
     this.#records = new Map(records.map((record) => [record.target, record]));
@@ -38,6 +35,7 @@ export class TagFollower {
       this.#records.set(record.target, record);
     };
     this.#deps = { ...deps, save };
+    this.#loop = new RoundLoop(deps.timers, () => this.#checkAll());
   }
 
   /** `liveIncarnation` is `undefined` while the project is down or busy. */
@@ -56,36 +54,29 @@ export class TagFollower {
 
   /** Runs the checks that are due, after those under way. Without a project that follows tags, it sets no timer. */
   look(): Promise<void> {
-    if (this.#isQueued || this.#isStopped) return this.#working;
-    this.#isQueued = true;
-    this.#working = this.#working.then(() => this.#checkAll());
-    return this.#working;
+    return this.#loop.run();
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#cancelTimer?.();
-    await this.#working;
+  stop(): Promise<void> {
+    return this.#loop.stop();
   }
 
-  async #checkAll(): Promise<void> {
-    this.#isQueued = false;
+  async #checkAll(): Promise<number | null> {
     const targets = this.#deps.targets();
     for (const target of targets) await this.#checkIfDue(target).catch((fault: unknown) => this.#deps.onFault(fault));
-    this.#cancelTimer?.();
-    if (targets.length === 0 || this.#isStopped) return;
-    this.#cancelTimer = this.#deps.timers.after(LOOK_AGAIN_MS, () => void this.look());
+    return targets.length === 0 ? null : LOOK_AGAIN_MS;
   }
 
   async #checkIfDue(target: string): Promise<void> {
     const deps = this.#deps;
+    const { stopped } = this.#loop;
     const [schedule, nowMs] = [dailySchedule(deps.timeOf(target) ?? ''), deps.clock.wallMs()];
     const dueMs = schedule && dueTime(schedule, nowMs - WINDOW_MS, nowMs);
     const record = this.#records.get(target) ?? { schema: 'idunn.followed-tags/v1', target, check: null, update: null };
-    if (dueMs === null || dueMs === record.check?.dueMs || this.#isStopped || (await this.#isUpdating(nowMs))) return;
+    if (dueMs === null || dueMs === record.check?.dueMs || stopped.aborted || (await this.#isUpdating(nowMs))) return;
     const checked = await checkTags(deps, record);
     const next = checked.ok ? checked.value : record;
-    if (next === 'later' || (this.#isStopped && !checked.ok)) return;
+    if (next === 'later' || (stopped.aborted && !checked.ok)) return;
     const failure = checked.ok ? null : checked.refusal.reason;
     await deps.save({ ...next, check: { dueMs, atMs: deps.clock.wallMs(), failure } });
     if (!checked.ok) deps.onFailure(target, checked.refusal);

@@ -1,6 +1,6 @@
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import type { Binding } from '@idunn/config';
-import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, type Outcome, RoundLoop, refusal, refused, type Timers } from '@idunn/kernel';
 import { createLanes } from '@idunn/release';
 import type { Polled } from './poll-once.ts';
 
@@ -27,13 +27,11 @@ export interface PollerDeps {
 }
 
 interface Watched {
-  readonly lane: string;
+  readonly loop: RoundLoop;
   status: PollStatus;
   failures: number;
-  /** `look` was called during a poll, which may have read the origin before the news. */
-  isDue?: boolean;
-  /** `null` while a poll is under way. */
-  withdraw: (() => void) | null;
+  /** A poll waits for its lane. It has not read the origin yet, so news needs no further poll. */
+  isQueued: boolean;
 }
 
 /** Polls the targets whose bindings have `source.poll`. Without any it has no timer. */
@@ -42,7 +40,6 @@ export class Poller {
   readonly #watched = new Map<string, Watched>();
   readonly #inLane = createLanes();
   readonly #stop = new AbortController();
-  readonly #running = new Set<Promise<void>>();
 
   constructor(deps: PollerDeps) {
     this.#deps = deps;
@@ -54,42 +51,45 @@ export class Poller {
 
   /** Polls a target at once, or after the poll that is under way, if its binding asks for polling. */
   look(target: string): void {
-    const source = this.#deps.known(target)?.source;
-    const known = this.#watched.get(target);
-    if (known === undefined && source?.poll !== undefined) {
-      const ref = nameOf(source);
-      const status = { ref, everyMs: source.poll, state: 'starting', head: null, checkedAt: null } as const;
-      this.#watched.set(target, { lane: `${this.#watched.size % LANES}`, status, failures: 0, withdraw: () => {} });
-    }
-    const watched = this.#watched.get(target);
-    if (watched?.withdraw === null) watched.isDue = true;
-    else if (watched !== undefined) this.#pollIn(0, target, watched);
+    if (this.#stop.signal.aborted) return;
+    const watched = this.#watched.get(target) ?? this.#watch(target);
+    if (watched?.isQueued === false) watched.loop.runIn(0);
   }
 
   async stop(): Promise<void> {
     this.#stop.abort();
-    for (const { withdraw } of this.#watched.values()) withdraw?.();
-    await Promise.all(this.#running);
+    await Promise.all([...this.#watched.values()].map(({ loop }) => loop.stop()));
   }
 
-  #pollIn(delayMs: number, target: string, watched: Watched): void {
-    watched.withdraw?.();
-    if (this.#stop.signal.aborted) return;
-    watched.withdraw = this.#deps.timers.after(delayMs, () => {
-      watched.withdraw = null;
-      const running = this.#inLane(watched.lane, () => this.#poll(target, watched));
-      this.#running.add(running);
-      void running.then(() => this.#running.delete(running));
-    });
+  #watch(target: string): Watched | undefined {
+    const source = this.#deps.known(target)?.source;
+    if (source?.poll === undefined) return undefined;
+    const lane = `${this.#watched.size % LANES}`;
+    const watched: Watched = {
+      loop: new RoundLoop(this.#deps.timers, () => {
+        watched.isQueued = true;
+        return this.#inLane(lane, () => this.#poll(target, watched));
+      }),
+      status: { ref: nameOf(source), everyMs: source.poll, state: 'starting', head: null, checkedAt: null },
+      failures: 0,
+      isQueued: false,
+    };
+    this.#watched.set(target, watched);
+    return watched;
   }
 
-  async #poll(target: string, watched: Watched): Promise<void> {
-    if (this.#stop.signal.aborted) return;
-    watched.isDue = false;
+  /** Polls once, and returns the delay before the next poll. */
+  async #poll(target: string, watched: Watched): Promise<number | null> {
+    if (this.#stop.signal.aborted) return null;
+    watched.isQueued = false;
     const polled = await this.#attempt(target, watched).catch((fault: unknown) =>
       refused(refusal('daemon-failed', String(fault))),
     );
-    if (polled === null) return void this.#watched.delete(target);
+    if (polled === null) {
+      this.#watched.delete(target);
+      void watched.loop.stop();
+      return null;
+    }
     const { refusal: _, ...status } = watched.status;
     const checkedAt = new Date(this.#deps.clock.wallMs()).toISOString();
     if (!polled.ok && watched.failures === 0) this.#deps.log(target, polled.refusal.reason);
@@ -98,10 +98,10 @@ export class Poller {
     else if (typeof polled.value === 'string') watched.status = { ...status, state: polled.value };
     else watched.status = { ...status, state: 'watching', head: polled.value.head, checkedAt };
     const longestMs = watched.status.state === 'busy' ? BUSY_RETRY_MS : Math.max(status.everyMs, BACK_OFF_LIMIT_MS);
-    this.#pollIn(watched.isDue ? 0 : Math.min(status.everyMs * 2 ** watched.failures, longestMs), target, watched);
+    return Math.min(status.everyMs * 2 ** watched.failures, longestMs);
   }
 
-  /** `null`: the binding asks for no polling any more. */
+  /** Returns `null` if the binding no longer asks for polling. */
   async #attempt(target: string, watched: Watched): Promise<Outcome<Polled> | null> {
     const read = await this.#deps.read(target);
     if (!read.ok) return read;

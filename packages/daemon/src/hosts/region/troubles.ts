@@ -1,6 +1,6 @@
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { RegionTraffic } from '@idunn/host';
-import type { Refusal, Timers } from '@idunn/kernel';
+import { type Refusal, RoundLoop, type Timers } from '@idunn/kernel';
 import type { BlobBucket, Trouble } from '@idunn/region';
 import { RACE_AT_START, type S3Bucket } from '@idunn/replication/s3';
 
@@ -22,13 +22,14 @@ export class OwnTroubles {
   #race: 'untested' | 'passed' | Refusal = 'untested';
   #racing: Promise<unknown> | null = null;
   #looks = 0;
-  #cancel: (() => void) | null = null;
+  readonly #loop: RoundLoop;
 
   /** Wraps the bucket, and blocks conditional writes until it has passed the race test since this start. */
   readonly bucket: BlobBucket;
 
   constructor(deps: TroubleDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => this.#look());
     this.bucket = {
       ...deps.bucket,
       put: async (...asked) => {
@@ -41,12 +42,11 @@ export class OwnTroubles {
   }
 
   start(): void {
-    this.#cancel = this.#deps.timers.after(0, () => void this.#look());
+    this.#loop.runIn(0);
   }
 
   stop(): void {
-    this.#cancel?.();
-    this.#cancel = null;
+    void this.#loop.stop();
   }
 
   all(): readonly Trouble[] {
@@ -74,14 +74,14 @@ export class OwnTroubles {
     return this.#racing;
   }
 
-  async #look(): Promise<void> {
+  async #look(): Promise<number> {
     this.#looks += 1;
     if (this.#race !== 'passed' && this.#looks % RACE_EVERY_LOOKS === 1) await this.#test();
     const problems = await this.#deps.traffic.problems();
     if (problems.kind === 'seen') {
       this.#routing = problems.value.map(({ service, refusal }) => troubleOf(service ?? WHOLE_FLEET, refusal));
     }
-    if (this.#cancel !== null) this.#cancel = this.#deps.timers.after(LOOK_EVERY_MS, () => void this.#look());
+    return LOOK_EVERY_MS;
   }
 }
 

@@ -1,5 +1,5 @@
 import type { NotifierFile } from '@idunn/config';
-import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Outcome, ok, RoundLoop, refusal, refused, type Timers } from '@idunn/kernel';
 import type { AddChannelRequest, NotifyChannels } from '@idunn/schemas';
 import { destinationOf, masked, maskedAddress } from './address.ts';
 import { readChannels, type StoredChannel, writeChannels } from './channel-file.ts';
@@ -184,7 +184,7 @@ export class Channels {
     const deliver = (notice: ChannelNotice, over: AbortSignal) => this.#deliver(channel, notice, over);
     const way = { id, deliver, gapMs: stored === undefined ? 0 : GAP_MS };
     const isForPeople = kind !== 'webhook' && kind !== 'command';
-    if (kind === 'heartbeat') this.#beat(channel, HEARTBEAT_MS);
+    if (kind === 'heartbeat') this.#beat(channel);
     else channel.stop = this.#parts.notifiers.add(way, { codes, deployments, isForPeople });
     return channel;
   }
@@ -195,15 +195,16 @@ export class Channels {
   }
 
   /** The first beat also waits, so that a daemon which keeps crashing after its start sends none. */
-  #beat(channel: Channel, afterMs: number): void {
-    const beat = async (): Promise<void> => {
+  #beat(channel: Channel): void {
+    const loop = new RoundLoop(this.#parts.timers, async () => {
       const fault = await this.#deliver(channel, testMessage(this.#parts.fleet), this.#over.signal).catch(
         (error: unknown) => error,
       );
       const isKept = this.#all.get(channel.name) === channel && !this.#over.signal.aborted;
-      if (isKept) this.#beat(channel, waitAfter(fault, HEARTBEAT_MS));
-    };
-    channel.stop = this.#parts.timers.after(afterMs, () => void beat());
+      return isKept ? waitAfter(fault, HEARTBEAT_MS) : null;
+    });
+    loop.runIn(HEARTBEAT_MS);
+    channel.stop = () => void loop.stop();
   }
 
   async #test(channel: Channel): Promise<NotifyAttempt | null> {

@@ -2,7 +2,7 @@ import { type EngineApi, type IncidentCode, MachineSilent, type ServingTarget } 
 import type { TargetStatus, Usage, UsageFigures } from '@idunn/client';
 import type { StateContract } from '@idunn/config';
 import type { HostUpkeep } from '@idunn/host';
-import type { Clock, Digest, Evidence, Timers } from '@idunn/kernel';
+import { type Clock, type Digest, type Evidence, RoundLoop, type Timers } from '@idunn/kernel';
 import type { RedisWrites } from '@idunn/stores';
 import type { DiskSurveys } from './disk-surveys.ts';
 import { causesOf, firstJudgement, type Judgement, judge } from './judge.ts';
@@ -86,12 +86,16 @@ export class Sampler {
   readonly #routers = new Map<string, RouterReading>();
   /** Work of which only one runs at a time, so that a silent machine or a slow disk delays nothing else. */
   readonly #running = new Set<string>();
-  readonly #stopped = new AbortController();
+  readonly #loop: RoundLoop;
   #hurriedMs = -Infinity;
-  #cancel: (() => void) | null = null;
 
   constructor(deps: SamplerDeps) {
     this.#deps = deps;
+    this.#loop = new RoundLoop(deps.timers, () => {
+      // The round does not wait for the look, so that a silent machine delays no sample of another.
+      void this.look();
+      return EVERY_MS;
+    });
   }
 
   get machines(): MachineMeters | undefined {
@@ -99,8 +103,7 @@ export class Sampler {
   }
 
   start(): void {
-    this.#cancel = this.#deps.timers.after(EVERY_MS, () => this.start());
-    void this.look();
+    void this.#loop.run();
   }
 
   /** Reads a router that has just started, so that the first requests of its first service count. */
@@ -112,8 +115,7 @@ export class Sampler {
   }
 
   async stop(): Promise<void> {
-    this.#cancel?.();
-    this.#stopped.abort();
+    void this.#loop.stop();
     this.machines?.disks.stop();
     await this.#deps.store.write();
   }
@@ -163,12 +165,12 @@ export class Sampler {
   /** Takes up the services that are up, and drops the others with their incidents. */
   #follow(): readonly ServingTarget[] {
     const { engine, clock } = this.#deps;
-    const serving = this.#stopped.signal.aborted ? [] : engine.serving();
+    const serving = this.#loop.stopped.aborted ? [] : engine.serving();
     const names = new Set(serving.map(({ target }) => target));
     for (const target of this.#services.keys()) {
       if (names.has(target)) continue;
       this.#services.delete(target);
-      if (!this.#stopped.signal.aborted) engine.reportCauses(target, 'health', new Map());
+      if (!this.#loop.stopped.aborted) engine.reportCauses(target, 'health', new Map());
     }
     for (const { target, plan } of serving) {
       if (this.#services.has(target)) continue;
@@ -279,7 +281,7 @@ export class Sampler {
     service.dataDueMs = begunMs + DATA.everyMs;
     const state = await stateOf(plan);
     const dataBytes =
-      state && (await upkeepOn(engine.machineOf(target)).dataBytes?.(target, state, this.#stopped.signal));
+      state && (await upkeepOn(engine.machineOf(target)).dataBytes?.(target, state, this.#loop.stopped));
     service.dataDueMs = begunMs + Math.max(DATA.everyMs, DATA.restFactor * (clock.monotonicMs() - begunMs));
     delete service.current.dataBytes;
     if (typeof dataBytes !== 'number') return;
@@ -307,6 +309,6 @@ export class Sampler {
   }
 
   #failed(fault: unknown): undefined {
-    if (!(fault instanceof MachineSilent || this.#stopped.signal.aborted)) this.#deps.onFault(fault);
+    if (!(fault instanceof MachineSilent || this.#loop.stopped.aborted)) this.#deps.onFault(fault);
   }
 }
