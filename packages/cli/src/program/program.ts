@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { addCommand } from '../add/program.ts';
 import { adoptCommand } from '../adopt/program.ts';
-import { backdeclareds } from '../backups/program.ts';
+import { backupCommands } from '../backups/program.ts';
 import { isBatchId } from '../batches/program.ts';
 import { certificateCommands } from '../certificates/program.ts';
 import { completionCommands } from '../completion/program.ts';
@@ -30,7 +30,7 @@ import { accessCommands } from '../remote/program.ts';
 import { rolloutCommands } from '../rollouts/program.ts';
 import { maintenanceCommands } from '../routes/program.ts';
 import { secretCommands } from '../secrets/program.ts';
-import { setdeclared } from '../setup/program.ts';
+import { setupCommand } from '../setup/program.ts';
 import { stopCommands } from '../stops/program.ts';
 import { upgradeCommands } from '../upgrade/program.ts';
 import { envCommands } from '../variables/program.ts';
@@ -141,7 +141,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
   restartCommand(idunn, environment, finish);
   withdrawCommands(idunn, environment, finish);
   if (idunn.commands.some((command) => command.name() === wanted)) return allowInference(idunn);
-  setdeclared(idunn, environment, finish);
+  setupCommand(idunn, environment, finish);
   downCommands(idunn, environment, finish);
   for (const kind of ['freeze', 'hold'] as const) stopCommands(idunn, environment, finish, kind);
   idunn
@@ -163,7 +163,7 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
       finish(await doctor(environment, command.optsWithGlobals()));
     });
   notifyCommands(idunn, environment, finish);
-  backdeclareds(idunn, environment, finish);
+  backupCommands(idunn, environment, finish);
   offsiteCommands(idunn, environment, finish);
   adoptCommand(idunn, environment, finish);
   upgradeCommands(idunn, environment, finish);
