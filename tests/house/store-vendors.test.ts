@@ -30,15 +30,9 @@ function asking({ files }: Repository): readonly string[] {
     .toSorted();
 }
 
-/** The files that may stay, by their reason. This list only shrinks: ask `traitsOf`, or call the `StorePort`. */
+/** The files that may stay, by their reason. This list only shrinks: ask `traitsOf`, `SERVERS` or the `StorePort`. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-  'turns the vendor into traits or a port': [
-    'host/stores.ts',
-    'config/plan/features.ts',
-    'config/plan/server-store.ts',
-    'schemas/plan/traits.ts',
-  ],
-  'runs a server’s client': ['daemon/apps/exec/service.ts', 'drivers/runtime/process/exec/sql-client.ts'],
+  'turns the vendor into traits or a port': ['host/stores.ts', 'config/plan/server-store.ts', 'schemas/plan/traits.ts'],
   'does on the page what `init` does, or rewrites what it wrote': [
     'daemon/apps/new-service/examine.ts',
     'daemon/apps/variables/own-database.ts',
@@ -53,6 +47,15 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
 
 test('a trait or the store’s port decides, never the name of a database server', () => {
   assert.deepEqual(asking(readRepository()), Object.values(ALLOWED).flat().toSorted());
+});
+
+test('no list or union repeats the kinds of the table of servers', () => {
+  const list = new RegExp(String.raw`'postgres'\s*[,|]\s*'(?!postgres)${VENDOR}'`);
+  const repeating = [...readRepository().files.values()]
+    .filter(({ role, text }) => role === 'product' && list.test(text))
+    .map(({ path }) => path);
+  // The help lists commands, two of which have the name of a server.
+  assert.deepEqual(repeating, ['packages/cli/src/program/help.ts']);
 });
 
 test('backups, migrations and the port itself import nothing from a vendor’s folder', () => {

@@ -1,5 +1,5 @@
 import type { PlanAnswer, Preview, TargetStatus, TransactionAnswer } from '@idunn/schemas';
-import { canOverlap, type ServerKind, traitsOf } from '@idunn/schemas/traits';
+import { SERVERS, type ServerKind, traitsOf } from '@idunn/schemas/traits';
 import { bytes, duration } from './format.ts';
 
 export type MigrationEffect = NonNullable<Preview['migration']>;
@@ -15,7 +15,7 @@ export function writersText({
   if (overlap) {
     return 'old and new version both write during a deployment, unless its migration would break the old one';
   }
-  const reason = hasFiles && canOverlap(kind) ? ', because it also keeps files' : '';
+  const reason = hasFiles && SERVERS[kind].canOverlap ? ', because it also keeps files' : '';
   return `one version writes at a time${reason}; a deployment pauses it`;
 }
 

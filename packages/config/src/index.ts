@@ -303,7 +303,6 @@ export {
   isServerKind,
   markOfVersion,
   projectOf,
-  SERVER_NAMES,
   type ServerKind,
   serverStoreOf,
   traitsOf,

@@ -145,18 +145,26 @@ export { pause, unless, within } from './waiting.ts';
 // Aliases for the names that were released.
 
 export {
+  DATABASE_KINDS,
+  DATABASES,
+  type DatabaseProduct,
+  SERVER_KINDS,
+  SERVER_STORE_KINDS,
+  SERVERS,
+  type ServerKind,
+  type ServerProduct,
+  STORE_KINDS,
+} from './server-kinds.ts';
+export {
   majorOfServer,
   type NamedServer,
   otherMajor,
   type PartBackup,
   parseServer,
   partBackups,
-  SERVER_KINDS,
   SERVER_MEMORY_LIMIT,
   SERVER_PASSWORD,
   SERVER_SNAPSHOT,
-  SERVERS,
-  type ServerProduct,
   snapshotBeside,
   versionOfServer,
 } from './servers.ts';

@@ -1,29 +1,5 @@
 import { type Refusal, refusal } from './refusal.ts';
-
-const MARIADB = {
-  path: '/usr/sbin/mariadbd',
-  remedy:
-    'Idunn cannot install MariaDB. Run sudo apt install mariadb-server, whose own server may stay stopped. ' +
-    'Or run the official image with idunn up NAME --image mariadb, and store its URL as for a hosted server. ' +
-    'Or take MySQL, which needs neither: idunn add mysql.',
-} as const;
-
-/**
- * The servers that Idunn runs beside an app, by the names of `source.server`. `store` is the kind of store that an app
- * has in one. `version` is the one that a new binding gets. Versions share their files if their first `majorNumbers`
- * numbers agree. One that is `packaged` comes from the machine, and Idunn installs the others.
- */
-export const SERVERS = {
-  postgres: { title: 'PostgreSQL', port: 5432, store: 'postgres', version: '18', majorNumbers: 1, packaged: null },
-  mysql: { title: 'MySQL', port: 3306, store: 'mysql', version: '9', majorNumbers: 2, packaged: null },
-  mariadb: { title: 'MariaDB', port: 3306, store: 'mysql', version: null, majorNumbers: 2, packaged: MARIADB },
-  redis: { title: 'Redis', port: 6379, store: null, version: '8', majorNumbers: 1, packaged: null },
-  valkey: { title: 'Valkey', port: 6379, store: null, version: '9', majorNumbers: 1, packaged: null },
-} as const;
-
-export type ServerProduct = keyof typeof SERVERS;
-
-export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerProduct[];
+import { SERVER_KINDS, SERVERS, type ServerProduct } from './server-kinds.ts';
 
 /** The secret of a server's binding that holds its password. */
 export const SERVER_PASSWORD = 'password';
@@ -73,11 +49,9 @@ export function parseServer(text: string | undefined): NamedServer | null {
   return kind === undefined ? null : { kind, version };
 }
 
-/** What a binding without a version has always meant. Its files are of that version, so this never changes. */
-const UNNAMED_VERSIONS = { postgres: '17', mysql: '8.4', mariadb: null, redis: '8', valkey: '9' } as const;
-
 /** The version that a binding asks for; `null` for a packaged server. */
-export const versionOfServer = ({ kind, version }: NamedServer): string | null => version ?? UNNAMED_VERSIONS[kind];
+export const versionOfServer = ({ kind, version }: NamedServer): string | null =>
+  version ?? SERVERS[kind].unnamedVersion;
 
 export const majorOfServer = (kind: ServerProduct, version: string): string =>
   version.split('.', SERVERS[kind].majorNumbers).join('.');

@@ -1,10 +1,11 @@
+import { DATABASE_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 
 /** A database server that Idunn runs, or a container with one. A fact that could not be observed is `null`. */
 const database = z.object({
   /** The server's name, or that of its service in the compose file. */
   name: z.string(),
-  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey', 'mongo']),
+  kind: z.enum(DATABASE_KINDS),
   version: z.string().nullable(),
   /** What its files take on the disk. */
   bytes: z.int().nullable(),

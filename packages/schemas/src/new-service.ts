@@ -1,3 +1,4 @@
+import { SERVER_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 import { name, operationId, reasonShape } from './command.ts';
 import { fault, refusal } from './common.ts';
@@ -18,7 +19,7 @@ const inContainer = line.regex(
     'run idunn init --image IMAGE, and add [[workload.mount]] to the file that it writes',
 );
 const wantedServer = z.strictObject({
-  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey']),
+  kind: z.enum(SERVER_KINDS),
   /** The variables that lead to it, in place of the usual one. An ending such as _HOST says to what. */
   variables: z.array(literalVariable.shape.name).max(16),
 });

@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 
@@ -11,7 +12,7 @@ export const removal = z.object({
   /** The name of its database. `deleteState` drops it, and otherwise it stays. */
   database: z.exactOptional(z.string()),
   /** The kind of that database's server. */
-  server: z.exactOptional(z.enum(['postgres', 'mysql'])),
+  server: z.exactOptional(z.enum(SERVER_STORE_KINDS)),
   /** The generated secrets that stay, because the data that stays needs them. */
   keptSecrets: z.exactOptional(z.array(z.string())),
   leaves: z.array(

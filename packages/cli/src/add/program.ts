@@ -1,4 +1,4 @@
-import type { ServerProduct } from '@idunn/kernel';
+import { SERVER_KINDS, type ServerProduct } from '@idunn/kernel';
 import { Argument, type Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { collect, portNumber, targetName } from '../program/arguments.ts';
@@ -21,7 +21,7 @@ export function addCommand(idunn: Command, environment: Environment, finish: Fin
   idunn
     .command('add')
     .description('give a service a database or Redis server, and start that')
-    .addArgument(new Argument('<kind>', 'the server').choices(['postgres', 'mysql', 'mariadb', 'redis', 'valkey']))
+    .addArgument(new Argument('<kind>', 'the server').choices(SERVER_KINDS))
     .argument('[version]', 'such as 17 or 8.4; MariaDB has that of the machine’s package')
     .option('--to <service>', `the service that uses it ${OR_HERE}`, targetName)
     .option('--variable <name>', 'also set this variable; its ending, such as _HOST, says to what', collect)

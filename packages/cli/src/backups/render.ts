@@ -1,6 +1,7 @@
 import type { BackupAnswer, Backups } from '@idunn/client';
 import { backupLimits, unprotectedText, versionNote } from '@idunn/client/words';
-import { isServerKind, SERVER_NAMES } from '@idunn/schemas/traits';
+import { SERVERS } from '@idunn/kernel';
+import { isServerKind } from '@idunn/schemas/traits';
 import { bytes, dateTimeOf, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -8,7 +9,7 @@ import { table } from '../render/table.ts';
 
 export function renderBackup(what: 'backed up' | 'intact', backup: BackupAnswer, style: Style): string[] {
   const { target, takenAt, file, stores, stateSchema, flaws, warnings = [], parts = [] } = backup;
-  const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVER_NAMES[kind]} database` : path));
+  const names = stores.map(({ kind, path }) => (isServerKind(kind) ? `the ${SERVERS[kind].title} database` : path));
   const doubt = what === 'intact' ? 'unchanged, but may not be consistent:' : 'copied, but may not be consistent:';
   const head = backup.unverified === true ? style.note(doubt) : style.good(`${signsOf(style).yes} ${what}:`);
   return [

@@ -1,7 +1,8 @@
 import type { AnyPlanAnswer, PlanAnswer, StaticPlanAnswer } from '@idunn/client';
 import { backupText, fileWritersText, writersText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';
-import { IMAGE_LAYERS_PATH, projectOf, SERVER_NAMES, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
+import { SERVERS } from '@idunn/kernel';
+import { IMAGE_LAYERS_PATH, projectOf, serverStoreOf, traitsOf } from '@idunn/schemas/traits';
 import { warningLines } from '../follow/outcome.ts';
 import { openRequestsOf } from '../follow/requests.ts';
 import { graphRows } from '../graph/render.ts';
@@ -248,7 +249,7 @@ function serverRows({ state }: PlanAnswer): [string, string][] {
   const { id, kind, secret, pooler, variables } = server;
   const login = `login in ${Object.keys(variables).join(', ')}${pooler === undefined ? '' : `, through ${pooler}`}`;
   return [
-    ['store', `${id}: ${SERVER_NAMES[kind]} database ${state.stateId}; ${login}`],
+    ['store', `${id}: ${SERVERS[kind].title} database ${state.stateId}; ${login}`],
     ['secret', `${secretOf(secret)}, for Idunn alone`],
   ];
 }

@@ -1,5 +1,5 @@
 import type { ExecEvent, ExecInput } from '@idunn/client';
-import { refusal } from '@idunn/kernel';
+import { refusal, type SERVERS, type ServerKind } from '@idunn/kernel';
 import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { lendStreams, windowSize, writeBytes } from '../edge/standard-streams.ts';
@@ -11,7 +11,7 @@ export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
   readonly container?: string;
   /** The command is this client of the database, and `command` has its arguments. */
-  readonly shell?: 'psql' | 'mysql';
+  readonly shell?: (typeof SERVERS)[ServerKind]['client'];
   readonly dump?: true;
   readonly reason?: string;
   /** Called if `target` is no service. If it returns one, `target` is the command's first word. */

@@ -2,8 +2,7 @@ import { resolve } from 'node:path';
 import { type Answer, answered, type DoctorCheck, declined, type PostgresCheck } from '@idunn/client';
 import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
 import { sudoCaller } from '@idunn/install/system';
-import { catalogue } from '@idunn/kernel';
-import { SERVER_NAMES } from '@idunn/schemas/traits';
+import { catalogue, SERVERS, type ServerKind } from '@idunn/kernel';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import { renderDoctor } from '../doctor/render.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -33,11 +32,9 @@ interface SetupReport {
   readonly checks: readonly DoctorCheck[];
 }
 
-const DEFAULT_PORT = 5432;
-
 /** `idunn postgres setup` and `idunn mysql setup`: fails if the daemon cannot use the server afterwards. */
 export async function setUpServer(
-  kind: 'postgres' | 'mysql',
+  kind: ServerKind,
   environment: Environment,
   target: string,
   options: PostgresSetupOptions,
@@ -61,7 +58,7 @@ export async function setUpServer(
 }
 
 async function setUp(
-  kind: string,
+  kind: ServerKind,
   context: Context,
   target: string,
   options: PostgresSetupOptions,
@@ -75,7 +72,7 @@ async function setUp(
   const { secret, url, checks, kind: bound = 'postgres' } = before.value;
   if (bound !== kind)
     return declined(
-      bound === 'mysql' ? 'postgres-not-used' : 'mysql-not-used',
+      SERVERS[kind].notUsedCode,
       `${target} has another kind of server.`,
       `Run idunn ${bound} setup ${target}.`,
     );
@@ -111,7 +108,7 @@ export async function setUpAgain(
     const isForSetup = !made.ok && /--(?:port|replace)/.test(made.refusal.remedy);
     if (!made.ok) return isForSetup ? declined(made.refusal.code, made.refusal.reason, otherServer) : made;
     if (!context.json)
-      printLines(context.environment.err, [`Set up the ${SERVER_NAMES[kind]} server on port ${port} for ${target}.`]);
+      printLines(context.environment.err, [`Set up the ${SERVERS[kind].title} server on port ${port} for ${target}.`]);
     problem = made.value.checks.find(({ verdict }) => verdict === 'bad');
   }
   if (problem === undefined) return answered(null);
@@ -147,7 +144,7 @@ async function createAdmin(
   const order = { stateId: database, fleet: `fleet ${daemon.value.fleet} in ${daemon.value.directory}`, replace };
   const elsewhere = machine === daemon.value.machine ? null : machine;
   if (kind === 'mysql') return createMysqlAdmin(environment, { ...order, target, secret, elsewhere }, options);
-  if (sql === true) return answered(newAdmin({ ...order, port: port ?? DEFAULT_PORT }));
+  if (sql === true) return answered(newAdmin({ ...order, port: port ?? SERVERS.postgres.port }));
   const hosted = `For a hosted server, give its URL to idunn secret set ${target} ${secret}.`;
   const printing = `idunn postgres setup ${target} --sql${replace ? ' --replace' : ''}`;
   if (elsewhere !== null) {

@@ -1,5 +1,5 @@
 import type { Removal } from '@idunn/client';
-import { SERVER_NAMES } from '@idunn/schemas/traits';
+import { SERVERS } from '@idunn/kernel';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
 
@@ -40,13 +40,13 @@ export function keptOnServer({ database, deleteState, server = 'postgres' }: Rem
       'Idunn’s own MySQL database, and the user that idunn mysql setup may have created',
     ],
   };
-  return [...(deleteState ? [] : [[indented(database), `the ${SERVER_NAMES[server]} database`]]), own[server]];
+  return [...(deleteState ? [] : [[indented(database), `the ${SERVERS[server].title} database`]]), own[server]];
 }
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
   const { target, deleteState, stores, database, keptSecrets, server = 'postgres' } = removal;
-  const all = database === undefined ? stores : [`the ${SERVER_NAMES[server]} database ${database}`, ...stores];
+  const all = database === undefined ? stores : [`the ${SERVERS[server].title} database ${database}`, ...stores];
   const state = deleteState && all.length > 0 ? ['It also DELETES its state:', ...all.map(indented)] : [];
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,

@@ -1,6 +1,7 @@
 import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
 import { fileWritersText, writersText } from '@idunn/client/database-words';
-import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
+import { SERVERS } from '@idunn/kernel';
+import { serverStoreOf } from '@idunn/schemas/traits';
 import { ago, bytes, dateTimeOf, duration, plural, short } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
@@ -15,7 +16,7 @@ export function maintenanceLines({ target, maintenance }: TargetStatus, nowMs: n
 
 export function serverLines(status: TargetStatus): string[] {
   const server = serverStoreOf(status);
-  if (server !== undefined) return [`${SERVER_NAMES[server.kind]} ${server.database}: ${writersText(server)}`];
+  if (server !== undefined) return [`${SERVERS[server.kind].title} ${server.database}: ${writersText(server)}`];
   return status.files === undefined || status.project !== undefined
     ? []
     : [`data: ${fileWritersText(status.files.sharedWriters)}`];

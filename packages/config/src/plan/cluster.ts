@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { FEATURES, type Feature } from '../combinations/features.ts';
@@ -7,7 +8,6 @@ import { isNot, type Unsupported, unsupportedFaults } from '../document/features
 import { type ClusterSettings, hasCertificateIssuer } from '../fleet/clusters.ts';
 import { routeName } from '../fleet/fleet.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
-import { SERVER_NAMES } from '../traits.ts';
 import { IN_BINDING, IN_RECIPE, IN_ROUTE, is } from './other-machine.ts';
 
 /** Where a file asks for a row of the table of combinations. */
@@ -39,7 +39,7 @@ const OF_BINDING: readonly Use[] = [
 
 const OF_RECIPE: readonly Use[] = [
   ...IN_RECIPE,
-  ['file-store', { at: ['state', 'store', '*', 'kind'], when: isNot(...Object.keys(SERVER_NAMES)) }],
+  ['file-store', { at: ['state', 'store', '*', 'kind'], when: isNot(...SERVER_STORE_KINDS) }],
   ['embedded', { at: ['health', 'kind'], when: is('idunn') }],
   ['socket', { at: ['service', 'socket'], when: is(true) }],
   ['error-pages', { at: ['service', 'error_pages'] }],

@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import type { Feature } from '../combinations/features.ts';
 import { placesOfDrivers } from '../combinations/places.ts';
 import type { HealthContract, LaunchContract, Plan } from '../model/plan.ts';
@@ -37,8 +38,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     compiled: launch?.compiled !== undefined,
     // A recipe may list migrations that its binding does not permit. Those never run.
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
-    postgres: state?.postgres !== undefined,
-    mysql: state?.mysql !== undefined,
+    ...Object.fromEntries(SERVER_STORE_KINDS.map((kind) => [kind, state?.[kind] !== undefined])),
     'shared-writers': (state?.project ?? state)?.sharedWriters !== undefined,
     'stored-secret': secrets.some((one) => 'storedFor' in one),
     route: Boolean(route),

@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import type { TemplatePart } from '../document/slots.ts';
@@ -35,8 +36,7 @@ export function forTrial(bound: BindingDocument, asked: RecipeDocument, { variab
   const granted: Binding['state'] = state && {
     root: '/nonexistent',
     ...binding.state,
-    postgres: undefined,
-    mysql: undefined,
+    ...Object.fromEntries(SERVER_STORE_KINDS.map((kind) => [kind, undefined])),
     ...(server && { [server.kind]: { secret: MADE_UP } }),
     overlap: false,
     shared_writers: false,

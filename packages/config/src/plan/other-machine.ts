@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { isSecretReference } from '../binding/secrets.ts';
@@ -46,8 +47,9 @@ export const IN_BINDING: readonly Use[] = [
   ['compiled', { at: ['interpreter', '*', 'compile'], when: isNot(false), feature: 'compiled files' }],
   ['migration', { at: ['state', 'transition'], when: isNot('none'), feature: 'migrations' }],
   ['migration', { at: ['state', 'backup_on_deploy'], when: isNot(false), feature: 'backups' }],
-  ['postgres', { at: ['state', 'postgres'], feature: 'PostgreSQL stores' }],
-  ['mysql', { at: ['state', 'mysql'], feature: 'MySQL stores' }],
+  ...SERVER_STORE_KINDS.map(
+    (kind) => [kind, { at: ['state', kind], feature: `${SERVERS[kind].title} stores` }] as const,
+  ),
   ['shared-writers', { at: ['state', 'shared_writers'], when: isNot(false), feature: 'shared writers' }],
   ['backup', { at: ['state', 'backup_root'], feature: 'backups' }],
   ['backup', { at: ['state', 'backup_schedule'], feature: 'backups' }],

@@ -1,3 +1,4 @@
+import { SERVERS } from '@idunn/kernel';
 import { type BoundVariable, givenVariables, slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -10,7 +11,7 @@ import { isLoginSlot } from '../model/login.ts';
 import type { PostgresStore, StateContract } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
-import { isServerKind, SERVER_NAMES, type ServerKind, serverStoreOf } from '../traits.ts';
+import { isServerKind, type ServerKind, serverStoreOf } from '../traits.ts';
 import { sourceOf } from './secrets.ts';
 import { sharesWriters } from './shared-writers.ts';
 
@@ -54,7 +55,7 @@ export function checkServerStore(asked: RecipeDocument, { binding, document }: B
   });
   if (store === undefined || !isServerKind(store.kind)) return faults;
   const { kind } = store;
-  const what = `a ${SERVER_NAMES[kind]} store`;
+  const what = `a ${SERVERS[kind].title} store`;
   if (state[kind] === undefined) {
     return [notAdmitted(`${what} needs ${kind} = { secret = "${kind}" } in [state] of the binding`, ['state'])];
   }

@@ -1,4 +1,4 @@
-import { canonicalJson } from '@idunn/kernel';
+import { canonicalJson, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
@@ -8,7 +8,7 @@ import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
-import { canOverlap, isServerKind, SERVER_NAMES, serverStoreOf, traitsOf } from '../traits.ts';
+import { isServerKind, serverStoreOf, traitsOf } from '../traits.ts';
 
 const FIELD = ['state', 'shared_writers'] as const;
 
@@ -34,7 +34,8 @@ function whyNotShared({ state: asked, health }: Recipe, { state, workload, sourc
   if (workload.alternate_user !== undefined)
     return 'needs one user for both versions: take workload.alternate_user out';
   const server = serverStoreOf(state)?.kind;
-  if (server && !canOverlap(server)) return `cannot let two versions use a ${SERVER_NAMES[server]} store: take it out`;
+  if (server && !SERVERS[server].canOverlap)
+    return `cannot let two versions use a ${SERVERS[server].title} store: take it out`;
   if (server && state?.overlap === false) return 'contradicts overlap = false: take one of them out';
   return state?.transition === 'fresh-root' ? 'cannot set the state aside: use transition = "migrate"' : null;
 }
@@ -52,7 +53,9 @@ export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; r
   if (state === null || state.stores.length === 0 || rehearsal === null || state.project !== undefined) return null;
   const server = serverStoreOf(state)?.kind;
   const isRuledOut =
-    rollout.strategy === 'stop-then-start' || transition?.kind === 'fresh-root' || (server && !canOverlap(server));
+    rollout.strategy === 'stop-then-start' ||
+    transition?.kind === 'fresh-root' ||
+    (server && !SERVERS[server].canOverlap);
   const canShare =
     !isRuledOut && launch.endpoint !== null && refusedCell('shared-writers', placesOfPlan(plan)) === null;
   return { sharedWriters: traitsOf(state).sharesFiles, canShare };

@@ -1,3 +1,4 @@
+import { SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
@@ -7,7 +8,7 @@ import type { PlannedMigration } from '../model/migration.ts';
 import type { Plan } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { migrationProgram, migrationsAsked, programsAsked, type Recipe } from '../recipe/schema.ts';
-import { isComparedExactly, serverStoreOf } from '../traits.ts';
+import { serverStoreOf } from '../traits.ts';
 import type { HostFacts } from './host-facts.ts';
 import { compileProgram, launchValue } from './launch.ts';
 import { sharesWriters } from './shared-writers.ts';
@@ -86,7 +87,8 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const standing = everyRelease === -1 ? {} : { everyRelease };
   const server = serverStoreOf(binding.state);
   // The backup is a step of the command's run.
-  const maySkip = recipe.release_command?.skip_if_unchanged && !backsUp && (!server || isComparedExactly(server.kind));
+  const maySkip =
+    recipe.release_command?.skip_if_unchanged && !backsUp && (!server || SERVERS[server.kind].isComparedExactly);
   const skips = maySkip && ({ skipsIfUnchanged: true } as const);
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true, ...skips } as const);
   const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual as isEqual } from 'node:util';
+import { SERVERS } from '@idunn/kernel';
 import { generatorOf } from '../binding/generated.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { admitsPrebuilt } from '../binding/prebuilt.ts';
@@ -13,7 +14,7 @@ import { type Plan, programsOf } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
 import { withdrawnFrom } from '../project/plan.ts';
-import { SERVER_NAMES, serverStoreOf } from '../traits.ts';
+import { serverStoreOf } from '../traits.ts';
 import { checkComponent } from './component.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';
 import type { HostFacts } from './host-facts.ts';
@@ -146,7 +147,7 @@ const sharingGrant = ({ state }: Plan, binding: Binding): Grant => [
 function serverGrants({ state }: Plan, binding: Binding): readonly Grant[] {
   const [used, bound] = [serverStoreOf(state), serverStoreOf(binding.state)];
   if (used === undefined)
-    return bound ? [[['state', bound.kind], false, `has no ${SERVER_NAMES[bound.kind]} store`]] : [];
+    return bound ? [[['state', bound.kind], false, `has no ${SERVERS[bound.kind].title} store`]] : [];
   const mayOverlap = binding.state?.overlap === true || state?.sharedWriters !== undefined;
   const isSame = bound?.kind === used.kind && isEqual(sourceOf(binding, bound.secret), used.secret);
   return [

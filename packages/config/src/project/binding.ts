@@ -1,4 +1,5 @@
 // What `[compose]` rules out in a binding, and what it implies.
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import { slotsOfVariable } from '../binding/environment.ts';
 import type { Binding, BindingShape } from '../binding/schema.ts';
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
@@ -31,8 +32,7 @@ const USES: readonly (readonly [Feature, Path])[] = [
   ['builders', ['source', 'builders', 0]],
   ['prebuilt', ['prebuilt']],
   ['tools', ['tools', 0]],
-  ['postgres', ['state', 'postgres']],
-  ['mysql', ['state', 'mysql']],
+  ...SERVER_STORE_KINDS.map((kind) => [kind, ['state', kind]] as const),
   ['own-user', ['workload', 'user']],
   ['cpu', ['limits', 'cpu_millis']],
   ['processes', ['limits', 'processes']],

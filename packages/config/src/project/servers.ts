@@ -19,8 +19,6 @@ export interface ServerContainer {
 
 /** The name of both the user and the database. */
 const APP = 'app';
-/** Every other kind has an official image of its name. */
-const REPOSITORIES: Partial<Record<ServerProduct, string>> = { valkey: 'valkey/valkey' };
 
 /** The project's variable that holds a server's password. */
 export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpperCase()}_PASSWORD`;
@@ -28,31 +26,33 @@ export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpp
 /** The container is named as its kind. Both forms of the password are given as they must stand in a compose file. */
 export function serverContainer(server: ProjectServer, password: string, inUrl: string): ServerContainer {
   const { kind, version, variables } = server;
-  const { store, port } = SERVERS[kind];
-  const { scheme, path, check, ...settings } = SETTINGS[kind](password, version);
+  const { store, port, scheme, image, dataPath } = SERVERS[kind];
+  const { dataFolder = '', check, ...settings } = SETTINGS[kind](password, version);
   const [user, database] = store === null ? ['default', '0'] : [APP, APP];
   const url = `${scheme}://${store === null ? '' : user}:${inUrl}@${kind}:${port}/${database}`;
   const login = { url, host: kind, port: String(port), user, password, database };
   return {
     service: {
-      image: `${REPOSITORIES[kind] ?? kind}:${version}`,
+      image: `${image}:${version}`,
       restart: 'unless-stopped',
       ...settings,
       healthcheck: { test: ['CMD-SHELL', check], start_period: '5m0s' },
     },
-    volume: { source: `${kind}-data`, target: path },
+    volume: { source: `${kind}-data`, target: dataPath + dataFolder },
     variables: Object.fromEntries(Object.entries(variables).map(([name, part]) => [name, login[part]])),
   };
 }
 
-type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> &
-  Record<'scheme' | 'path' | 'check', string>;
+type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> & {
+  readonly check: string;
+  /** Set if the image's volume is this folder of its data path. */
+  readonly dataFolder?: string;
+};
 
 /** The checks use TCP, on which a server does not listen while it creates its database. */
 const SETTINGS: Readonly<Record<ServerProduct, (password: string, version: string) => Settings>> = {
   postgres: (password, version) => ({
-    scheme: 'postgresql',
-    path: Number.parseInt(version, 10) < 18 ? '/var/lib/postgresql/data' : '/var/lib/postgresql',
+    dataFolder: Number.parseInt(version, 10) < 18 ? '/data' : '',
     check: `pg_isready -h 127.0.0.1 -U ${APP}`,
     environment: { POSTGRES_USER: APP, POSTGRES_PASSWORD: password },
   }),
@@ -63,8 +63,6 @@ const SETTINGS: Readonly<Record<ServerProduct, (password: string, version: strin
 };
 
 const likeMysql = (admin: string, password: string, more: Settings['environment']): Settings => ({
-  scheme: 'mysql',
-  path: '/var/lib/mysql',
   check: `${admin} ping -h 127.0.0.1`,
   environment: {
     MYSQL_DATABASE: APP,
@@ -76,8 +74,6 @@ const likeMysql = (admin: string, password: string, more: Settings['environment'
 });
 
 const likeRedis = (program: string, password: string): Settings => ({
-  scheme: 'redis',
-  path: '/data',
   check: `${program}-cli ping | grep -q PONG`,
   // A backup holds only what is on the disk.
   command: [`${program}-server`, '--appendonly', 'yes', '--requirepass', password],

@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Sections } from '../document/sections.ts';
@@ -14,9 +15,10 @@ export function checkReleaseCommand(document: Document, recipe: Sections<RecipeS
     faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
   ];
   if (!Object.hasOwn(document.value, 'state')) {
+    const inServers = SERVER_STORE_KINDS.map((kind) => `"${kind}"`).join(', ');
     const message =
       'is rehearsed on a copy of the stores, and the recipe has none. Declare the data with [[state.store]], of kind ' +
-      `"postgres", "mysql", "sqlite" or "files". For another server: ${IN_START_SCRIPT}`;
+      `${inServers}, "sqlite" or "files". For another server: ${IN_START_SCRIPT}`;
     return fault('feature-not-yet-supported', message);
   }
   if (migrationProgram(command, service) === null) {

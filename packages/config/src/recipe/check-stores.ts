@@ -1,7 +1,8 @@
+import { SERVERS } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Sections } from '../document/sections.ts';
-import { isServerKind, SERVER_NAMES } from '../traits.ts';
+import { isServerKind } from '../traits.ts';
 import type { RecipeShape } from './schema.ts';
 
 /** A store in the state root has a path. A store in a server has none, and a service has at most one. */
@@ -19,11 +20,11 @@ export function checkStores(document: Document, { state, health }: Sections<Reci
       return fault(
         'kind',
         'invalid-value',
-        `: a ${SERVER_NAMES[kind]} store needs health.kind "http", "tcp" or "command"`,
+        `: a ${SERVERS[kind].title} store needs health.kind "http", "tcp" or "command"`,
       );
     }
     if (path === '' && mount === undefined) return [];
     const field = path === '' ? 'mount' : 'path';
-    return fault(field, 'invalid-value', `: a ${SERVER_NAMES[kind]} store has no files, so leave it out`);
+    return fault(field, 'invalid-value', `: a ${SERVERS[kind].title} store has no files, so leave it out`);
   });
 }

@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { fieldName, type Path } from '../document/path.ts';
@@ -220,7 +221,8 @@ export function slotNeeds(
   const store = declared.state === 'unreadable' ? null : declared.state.find(({ id }) => id === name);
   const isInServer = store && isServerKind(store.kind);
   if (isLoginSlot(slot) && store !== null && !isInServer) {
-    return `a [[state.store]] with the id "${name}" and kind = "postgres" or "mysql"`;
+    const kinds = SERVER_STORE_KINDS.map((one) => `"${one}"`).join(' or ');
+    return `a [[state.store]] with the id "${name}" and kind = ${kinds}`;
   }
   switch (kind) {
     case 'state-root':

@@ -1,4 +1,4 @@
-import { TOOL_NAMES } from '@idunn/kernel';
+import { STORE_KINDS, TOOL_NAMES } from '@idunn/kernel';
 import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';
 import {
@@ -213,7 +213,7 @@ const state = z.strictObject({
     .array(
       z.strictObject({
         id,
-        kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']),
+        kind: z.enum(STORE_KINDS),
         /** Empty only for a store in a server. */
         path: relativePath.optional().transform((path) => path ?? ''),
         mount: writablePath.optional(),

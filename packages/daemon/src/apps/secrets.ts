@@ -1,14 +1,7 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
-import {
-  boundSecrets,
-  pinnedRef,
-  SERVER_NAMES,
-  type SecretGrant,
-  serverStoreOf,
-  withCommandSecrets,
-} from '@idunn/config';
+import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
-import { ok, refusal, refused } from '@idunn/kernel';
+import { ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { SecretChange } from '@idunn/system';
 import type { SecretParts } from '../access/api/deps.ts';
 import type { DaemonContext } from '../core/context.ts';
@@ -86,7 +79,10 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
       const server = serverStoreOf(fleet.last.fleet.bindings.get(target)?.binding.state);
       if (by.tenant !== 'local' && server && values.some(({ name }) => name === server.secret)) {
         return refused(
-          refusal('operator-only', `The secret ${server.secret} is Idunn's own login to ${SERVER_NAMES[server.kind]}.`),
+          refusal(
+            'operator-only',
+            `The secret ${server.secret} is Idunn's own login to ${SERVERS[server.kind].title}.`,
+          ),
         );
       }
       const stored = request.existing === true ? await secrets.list(target) : values;

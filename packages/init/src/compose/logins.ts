@@ -1,5 +1,5 @@
 // Turns the variables that led to a database or Redis of a compose file into the slots of Idunn's server.
-import { SERVERS, type ServerProduct } from '@idunn/kernel';
+import { SERVER_STORE_KINDS, SERVERS, type ServerProduct } from '@idunn/kernel';
 import { LOGIN_PARTS, type LoginPart, loginSlot } from '../postgres/logins.ts';
 import { serverSlot } from '../servers/variables.ts';
 import { comparable, type HostMention, mentionsOf } from './roles.ts';
@@ -28,7 +28,6 @@ const partAt = (ending: string): LoginPart | undefined =>
   (Object.keys(ENDINGS) as LoginPart[]).find((part) => new RegExp(`^(?:${ENDINGS[part]})$`, 'i').test(ending));
 /** A name as its beginning and the part of a login that it ends with. */
 const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(_+FILE)?$`, 'i');
-const FAMILY = { postgres: 'POSTGRES(?:QL)?|PG', mysql: 'MYSQL|MARIADB' };
 
 /** Gives the slot for a part of the login, and notes that the program learns it in place of `old`. */
 type Slot = (part: LoginPart, old?: string) => string;
@@ -84,7 +83,7 @@ function rewritten({ port, before, after }: HostMention, isDatabase: boolean, sl
   const login = user === null || scheme === 'tcp://' ? '' : `${user}:${slot('password')}@`;
   const path = !isDatabase && name === undefined ? '' : `/${slot('database', name)}`;
   const url = `${scheme}${login}${call ? `tcp(${place()})` : place()}${path}${parameters(rest)}`;
-  return rest === '' && /^(?:postgres|mysql):\/\/$/.test(scheme) ? slot('url') : url;
+  return rest === '' && SERVER_STORE_KINDS.some((kind) => scheme === `${kind}://`) ? slot('url') : url;
 }
 
 /** The variables whose names show a part of the server's login. `file` is an ending such as `_FILE`, or empty. */
@@ -94,8 +93,8 @@ function partsByName(
   server: ComposeService,
   kind: ServerProduct,
 ) {
-  const { store, port } = SERVERS[kind];
-  const family = store === null ? 'REDIS|VALKEY' : `${FAMILY[store]}|DB|DATABASE|DATASOURCE|SQL`;
+  const { store, port, variablePrefixes } = SERVERS[kind];
+  const family = store === null ? variablePrefixes : `${variablePrefixes}|DB|DATABASE|DATASOURCE|SQL`;
   const ofFamily = new RegExp(`(?:^|[_.])(?:${family})(?:[_.]+(?:HOST_|ROOT_)?)?$`, 'i');
   const prefixes = mentions.map(({ variable }) => NAME.exec(variable)?.[1]);
   const own = new Set(['root', 'postgres', String(port), ...[...server.environment.values()].map(comparable)]);

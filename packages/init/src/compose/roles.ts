@@ -1,7 +1,7 @@
 // What each service of a compose file is: a server, a proxy, a worker, or a program with a port.
 // A service's own name never counts, and an image's name only as a whole.
 
-import { type NamedServer, SERVER_KINDS } from '@idunn/kernel';
+import { type NamedServer, SERVER_KINDS, SERVERS } from '@idunn/kernel';
 import { migrates } from '../declared/files.ts';
 import { nameOfImage } from '../names.ts';
 import type { ComposeValue } from './interpolate.ts';
@@ -12,8 +12,6 @@ const SERVER_IMAGE = new RegExp(
   '^(?:[\\w-]+[.:][\\w.:-]+/)?(?:(?:docker/)?library/|(?:bitnami(?:legacy)?|pgvector|ankane|postgis|mysql|valkey|' +
     'linuxserver)/)?(postgres|pgvector|postgis|mysql|mariadb|redis|valkey)(?:ql|-server)?(?::([^@]*))?(?:@.*)?$',
 );
-/** The oldest major version that Idunn installs. MariaDB comes from the machine's package. */
-const OLDEST = { postgres: 14, mysql: 8, mariadb: Infinity, redis: 7, valkey: 8 };
 const PROXIES = ['traefik', 'caddy', 'caddy-docker-proxy', 'nginx-proxy', 'acme-companion'];
 export const DATABASE_IMAGE = new RegExp(
   '^(?:postgres(?:ql)?|postgis|pgvector|pgbouncer|timescaledb.*|mysql.*|mariadb|percona.*|' +
@@ -52,7 +50,7 @@ export function serverIn(service: ComposeService): NamedServer | null {
   if (name === undefined) return null;
   const kind = SERVER_KINDS.find((one) => one === name) ?? 'postgres';
   const wanted = Number.parseInt(name === 'pgvector' ? (tag.split('pg')[1] ?? '') : tag, 10);
-  return { kind, version: wanted >= OLDEST[kind] ? String(wanted) : undefined };
+  return { kind, version: wanted >= (SERVERS[kind].oldestMajor ?? Infinity) ? String(wanted) : undefined };
 }
 
 export const mayBeApp = (one: ComposeService): boolean =>

@@ -1,20 +1,21 @@
+import { DATABASES } from '@idunn/kernel';
 import { LOGIN_PARTS, type LoginPart, partNamed } from '../postgres/logins.ts';
 import { errorsOf } from './messages.ts';
 import { setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
 import { linesWith, namesIn } from './suspects.ts';
 
-const SERVERS: Readonly<Record<number, string>> = {
+const OTHER_SERVERS: Readonly<Record<number, string>> = {
   25: 'a mail server',
   465: 'a mail server',
   587: 'a mail server',
-  3306: 'MySQL',
-  5432: 'PostgreSQL',
   5672: 'RabbitMQ',
-  6379: 'Redis',
   9200: 'Elasticsearch',
   11211: 'Memcached',
-  27017: 'MongoDB',
 };
+
+/** The name of what usually listens on a port. */
+const serverOn = (port: number): string | undefined =>
+  Object.values(DATABASES).find((one) => one.port === port)?.title ?? OTHER_SERVERS[port];
 /** Not Redis, since a trial may bring one. */
 const SERVER_ADDRESS =
   /(?:DATA(?:BASE|SOURCE)|DB|SQL|PG|POSTGRES|MONGO|AMQP|RABBIT|ELASTIC|S3)\w*(?:UR[LI]|DSN|HOST|SERVER|ENDPOINT)/i;
@@ -26,7 +27,7 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
   const isNeeded = errorsOf(start) !== '';
   const database = storesOfRecipe(recipe).find(({ kind }) => kind === 'postgres');
   const dialled = [...new Set(seen.dialled.map(({ port }) => port))].map((port): TrialFinding => {
-    const [id, server = `port ${port}`] = [`dials ${port}`, SERVERS[port]];
+    const [id, server = `port ${port}`] = [`dials ${port}`, serverOn(port)];
     if (server !== 'PostgreSQL') {
       const rehearse = isNeeded ? ' If it cannot start without, set rehearsal.network = true in the binding.' : '';
       const remedy =
@@ -58,7 +59,7 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
 /** The servers that the trial lacked. An app may answer 200 with a page that reports their absence. */
 export const untriedServers = ({ dialled, lookedUp, placeholders }: TrialStart['seen']): readonly string[] => [
   ...new Set([
-    ...dialled.flatMap(({ port }) => SERVERS[port] ?? []),
+    ...dialled.flatMap(({ port }) => serverOn(port) ?? []),
     ...lookedUp.flatMap(({ name }) => (name.includes('.') ? [] : `the host ${name}`)),
     ...placeholders.flatMap((name) => (SERVER_ADDRESS.test(name) ? `the server of ${name}` : [])),
   ]),

@@ -1,7 +1,21 @@
-import { compareToolVersions, type Outcome, ok, refusal, refused, SERVERS, type ToolName } from '@idunn/kernel';
+import {
+  compareToolVersions,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  SERVER_KINDS,
+  SERVERS,
+  type ToolName,
+} from '@idunn/kernel';
 
-/** These change incompatibly with their second number, the others with their first. */
-const BY_MINOR: readonly ToolName[] = ['python', 'ruby', 'go', 'mysql'];
+/** These tools change incompatibly with their second number, the others with their first. */
+const BY_MINOR: readonly string[] = [
+  'python',
+  'ruby',
+  'go',
+  ...SERVER_KINDS.filter((kind) => SERVERS[kind].majorNumbers === 2),
+];
 
 export const isVersionOf = (asked: string, version: string): boolean => `${version}.`.startsWith(`${asked}.`);
 

@@ -1,3 +1,4 @@
+import { SERVER_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 
 /** A TCP port that the compose file publishes, and that the router serves in the engine's place. */
@@ -13,7 +14,7 @@ export const untrackedFile = z.union([z.object({ secret: z.string() }), z.object
 
 /** A container of `idunn add`. `variables` says which part of its login each of the app's variables gets. */
 const projectServer = z.object({
-  kind: z.enum(['postgres', 'mysql', 'mariadb', 'redis', 'valkey']),
+  kind: z.enum(SERVER_KINDS),
   version: z.string(),
   variables: z.record(z.string(), z.enum(['url', 'host', 'port', 'user', 'password', 'database'])),
 });

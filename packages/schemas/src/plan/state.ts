@@ -1,3 +1,4 @@
+import { STORE_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 import { namedGroup } from './launch.ts';
 import { projectState } from './project.ts';
@@ -5,7 +6,7 @@ import { secret } from './secret.ts';
 
 export const stateStore = z.object({
   id: z.string(),
-  kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']),
+  kind: z.enum(STORE_KINDS),
   /** Relative to the state root. */
   path: z.string(),
 });

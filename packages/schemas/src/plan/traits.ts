@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS, type ServerKind } from '@idunn/kernel/server-kinds';
 import type {
   ContainerContract,
   KubernetesContract,
@@ -52,18 +53,11 @@ export function traitsOf(state: MaybeState): StateTraits {
   };
 }
 
-/** The kinds of store that are in a server, each with its name for messages. */
-export const SERVER_NAMES = { postgres: 'PostgreSQL', mysql: 'MySQL' } as const;
-export type ServerKind = keyof typeof SERVER_NAMES;
-
-/** Whether a binding may let two versions write to such a store at once. */
-export const canOverlap = (kind: ServerKind): boolean => kind === 'postgres';
-
-/** Whether a rehearsal sees every change of such a store. MySQL's comparison misses some, such as that of ON DELETE. */
-export const isComparedExactly = (kind: ServerKind): boolean => kind === 'postgres';
+// The page may not import the kernel, so it reads the table of servers from here.
+export { DATABASES, type ProductRow, SERVERS, type ServerKind } from '@idunn/kernel/server-kinds';
 
 /** A store of any other kind has a path in the state root. */
-export const isServerKind = (kind: string): kind is ServerKind => Object.hasOwn(SERVER_NAMES, kind);
+export const isServerKind = (kind: string): kind is ServerKind => SERVER_STORE_KINDS.some((one) => one === kind);
 
 /** A plan's state, a binding's state and a status each have one field for each kind, named after it. */
 export type WithServer<Fields> = { readonly [Kind in ServerKind]?: Fields | undefined };
@@ -72,8 +66,11 @@ export type WithServer<Fields> = { readonly [Kind in ServerKind]?: Fields | unde
 export function serverStoreOf<Fields extends object>(
   state: WithServer<Fields> | null | undefined,
 ): (Fields & { readonly kind: ServerKind }) | undefined {
-  if (state?.postgres) return { ...state.postgres, kind: 'postgres' };
-  return state?.mysql && { ...state.mysql, kind: 'mysql' };
+  for (const kind of SERVER_STORE_KINDS) {
+    const fields: Fields | undefined = state?.[kind];
+    if (fields) return { ...fields, kind };
+  }
+  return undefined;
 }
 
 /** The part of a state that lies in its root. */

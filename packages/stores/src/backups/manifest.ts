@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { canonicalJson, type Digest } from '@idunn/kernel';
+import { canonicalJson, type Digest, STORE_KINDS } from '@idunn/kernel';
 import { LOSS_KINDS } from '@idunn/kernel/state-files';
 import type { Header } from 'tar-stream';
 import { z } from 'zod';
@@ -51,7 +51,7 @@ export const manifestSchema = z.object({
     .int()
     .min(0)
     .max(2 ** 48),
-  stores: z.array(z.object({ id: name, kind: z.enum(['sqlite', 'files', 'postgres', 'mysql']), path: storePath })),
+  stores: z.array(z.object({ id: name, kind: z.enum(STORE_KINDS), path: storePath })),
   /** The first few entries of the state root that were omitted or not copied exactly. */
   flaws: z.array(z.string()),
   /**

@@ -1,15 +1,15 @@
 import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/config';
-import { parseServer, SERVERS } from '@idunn/kernel';
+import { DATABASES, type DatabaseProduct, parseServer, SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import { readSecret, type SecretSources } from '@idunn/system';
 
 const QUEUE = 'Redis';
 
-/** By the scheme of a URL, or by a word in a variable's name. */
+/** If a variable's name has words of several kinds, the first of these counts. */
+const IN_TABLE: readonly DatabaseProduct[] = [...SERVER_STORE_KINDS, 'mongo', 'redis'];
+
+/** Each title with the words that stand for it in the scheme of a URL, or in a variable's name. */
 const KINDS: readonly (readonly [string, RegExp])[] = [
-  ['PostgreSQL', /^(?:postgres(?:ql)?|postgis|pg(?:sql)?|psql)$/i],
-  ['MySQL', /^(?:mysql2?|mariadb|trilogy)$/i],
-  ['MongoDB', /^mongo(?:db)?$/i],
-  [QUEUE, /^(?:rediss?|valkeys?)$/i],
+  ...IN_TABLE.map((kind) => [DATABASES[kind].title, DATABASES[kind].aliases] as const),
   ['SQL Server', /^(?:sqlserver|mssql)$/i],
   ['ClickHouse', /^clickhouse$/i],
   ['Neo4j', /^(?:neo4j|bolt)$/i],

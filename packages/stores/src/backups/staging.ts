@@ -1,6 +1,6 @@
 import type { ReplaceRequest, RestoreRequest, VerifiedBackup } from '@idunn/authority';
-import { type Plan, SERVER_NAMES, type ServerKind, type StateContract } from '@idunn/config';
-import { catalogue, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { Plan, StateContract } from '@idunn/config';
+import { catalogue, type Outcome, ok, refusal, refused, SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import { isThere } from '@idunn/kernel/state-files';
 import { writeRows } from '../store/root.ts';
 import type { ServerRestore } from '../store/server-port.ts';
@@ -161,9 +161,9 @@ export class RestoreStaging {
 
   /** Refuses the dump of a server that the state lacks. */
   async #whyNoServer(file: string, plan: Plan): Promise<Outcome<never> | null> {
-    for (const kind of Object.keys(SERVER_NAMES) as ServerKind[]) {
+    for (const kind of SERVER_STORE_KINDS) {
       if ((await this.#deps.servers?.[kind]?.readDump(file, stateOf(plan)))?.ok !== true) continue;
-      const reason = `${file} is a ${SERVER_NAMES[kind]} dump, and ${plan.target} has no such store.`;
+      const reason = `${file} is a ${SERVERS[kind].title} dump, and ${plan.target} has no such store.`;
       const remedy = catalogue[`${kind}-not-used`].remedy;
       // The engine and older records know one code for this, whatever the server.
       return refused(refusal('postgres-not-used', reason, { remedy }));

@@ -1,12 +1,11 @@
 import {
-  SERVER_NAMES,
   type SecretGrant,
   type ServerKind,
   type StateContract,
   serverStoreOf,
   withCommandSecrets,
 } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import { gatherSecrets, type SecretSources } from './gather.ts';
 import { notSet } from './store.ts';
 
@@ -60,5 +59,5 @@ export function noServer(target: string, name: string, kind: ServerKind): Outcom
     `Run idunn ${kind} setup ${target}, or without a server on this machine idunn add ${kind} --to ${target}. ` +
     `For a hosted server, store its URL with idunn secret set ${target} ${name}. ` +
     `To keep a database of your own, ${TO_DECLINE[kind]}.`;
-  return refused(refusal('secret-not-set', `${target} has no ${SERVER_NAMES[kind]} server yet.`, { remedy }));
+  return refused(refusal('secret-not-set', `${target} has no ${SERVERS[kind].title} server yet.`, { remedy }));
 }

@@ -1,5 +1,5 @@
-import { type PhaseDeadlines, SERVER_NAMES, serverStoreOf } from '@idunn/config';
-import { type Refusal, refusal } from '@idunn/kernel';
+import { type PhaseDeadlines, serverStoreOf } from '@idunn/config';
+import { type Refusal, refusal, SERVERS } from '@idunn/kernel';
 import { phaseRow } from '../../model/phase-table.ts';
 import { loginState } from '../../model/replica-plan.ts';
 import type { Handover, LeasePosition } from '../../records/handover.ts';
@@ -30,7 +30,7 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
   const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
   const server = serverStoreOf(loginState(h.plan));
-  const place = server ? SERVER_NAMES[server.kind] : (h.plan.state?.root ?? 'the data directory');
+  const place = server ? SERVERS[server.kind].title : (h.plan.state?.root ?? 'the data directory');
   const remedy =
     `Idunn's records may be older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
     'If that activation still runs, first stop it with idunn takeover.';

@@ -5,11 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ExecRequest } from '@idunn/client';
-import { databaseCommand } from './project-database.ts';
+import { databaseCommand, requestedClients } from './project-database.ts';
 
 function commandFor(images: Readonly<Record<string, string>>, request: Partial<ExecRequest>) {
   const services = Object.entries(images).map(([name, image]) => ({ name, image, isOneOff: false }));
-  return databaseCommand({ services }, { target: 'shop', command: [], withLease: false, terminal: null, ...request });
+  const whole: ExecRequest = { target: 'shop', command: [], withLease: false, terminal: null, ...request };
+  const [kind] = requestedClients(whole);
+  assert.ok(kind);
+  return databaseCommand({ services }, kind, whole);
 }
 
 test('the image tells the database from its helpers, and several need a name', () => {

@@ -1,26 +1,31 @@
-// `idunn postgres shell` and `idunn mysql shell` in a Compose project: which container runs which command. Pure.
+// Chooses the container and the command for a SQL shell in a Compose project. Pure.
 import type { ExecRequest } from '@idunn/client';
 import { clientCommand, type ProjectContract } from '@idunn/config';
-import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
+import {
+  DATABASES,
+  type DatabaseProduct,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  SERVER_STORE_KINDS,
+  SERVERS,
+  type ServerKind,
+} from '@idunn/kernel';
 
-/** The last part of an image's name, or the name of a service that is built. */
-const NAMES = {
-  postgres: /^(?:postgres(?:ql)?|postgis|pgvector|pgvecto-rs|pgautoupgrade|paradedb|timescaledb(?:-ha)?)$/,
-  mysql: /^(?:mysql|mariadb|percona)(?:-server)?$/,
-  redis: /^(?:redis|valkey)$/,
-  mariadb: /^mariadb(?:-server)?$/,
-  valkey: /^valkey$/,
-  mongo: /^mongo(?:db)?$/,
-} as const;
+/** Judges by the last part of the image's name, or by the name of a service that is built. */
+export const runsServer = ({ name, image }: ProjectContract['services'][number], kind: DatabaseProduct): boolean =>
+  DATABASES[kind].imageNames.test(image?.replace(/^.*\//, '').split(/[:@]/)[0] ?? name);
 
-export const runsServer = ({ name, image }: ProjectContract['services'][number], kind: keyof typeof NAMES): boolean =>
-  NAMES[kind].test(image?.replace(/^.*\//, '').split(/[:@]/)[0] ?? name);
+/** The kinds of store whose client the request asks for. An ordinary command asks for none. */
+export const requestedClients = (request: ExecRequest): readonly ServerKind[] =>
+  SERVER_STORE_KINDS.filter((kind) => request[SERVERS[kind].client]);
 
 export function databaseCommand(
   { services }: Pick<ProjectContract, 'services'>,
-  { target, psql, dump, withLease, container: named, command }: ExecRequest,
+  kind: ServerKind,
+  { target, dump, withLease, container: named, command }: ExecRequest,
 ): Outcome<{ readonly container: string; readonly command: readonly string[] }> {
-  const kind = psql ? 'postgres' : 'mysql';
   const lasting = services.filter(({ isOneOff }) => !isOneOff);
   const servers = lasting.filter((service) => runsServer(service, kind));
   const container = named ?? (servers.length === 1 ? servers[0]?.name : undefined);

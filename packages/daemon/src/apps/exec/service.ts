@@ -2,11 +2,11 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecInput, ExecRequest } from '@idunn/client';
 import { projectOf } from '@idunn/config';
 import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
-import { type Ids, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Ids, type Outcome, ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import type { Dossier } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
-import { databaseCommand } from './project-database.ts';
+import { databaseCommand, requestedClients } from './project-database.ts';
 import type { ExecRegistry } from './registry.ts';
 import { whyNoTerminal } from './terminal-reach.ts';
 
@@ -62,7 +62,7 @@ export function createExecService(deps: ExecDeps): ExecService {
   let running = 0;
 
   async function begin(request: StartRequest, by: Requester): Promise<Outcome<ExecSession>> {
-    const { target, command, psql, mysql, withLease, terminal, onPage } = request;
+    const { target, command, withLease, terminal, onPage } = request;
     if (target === OBSERVER_TARGET) {
       const remedy = 'Run idunn status observer, or idunn logs observer.';
       return refused(refusal('exec-not-serving', 'The observer is a part of Idunn and takes no command.', { remedy }));
@@ -86,7 +86,9 @@ export function createExecService(deps: ExecDeps): ExecService {
       const remedy = 'Run the command again without a container’s name.';
       return refused(refusal('container-unknown', `${target} is no Compose project.`, { remedy }));
     }
-    const inProject = project !== null && (psql || mysql) ? databaseCommand(project, request) : null;
+    const kinds = requestedClients(request);
+    const [kind] = kinds;
+    const inProject = project !== null && kind !== undefined ? databaseCommand(project, kind, request) : null;
     if (inProject?.ok === false) return inProject;
     if (request.dump && inProject === null) {
       const remedy = `Run idunn backup ${target}, whose backup holds a dump.`;
@@ -94,18 +96,17 @@ export function createExecService(deps: ExecDeps): ExecService {
     }
     const container = inProject?.value.container ?? request.container ?? project?.website?.service;
     const where = container === undefined ? {} : { container };
-    if (psql && project === null && state?.postgres === undefined) {
-      return refused(refusal('postgres-not-used', `The live release of ${target} has no PostgreSQL store.`));
-    }
-    if (mysql && project === null && state?.mysql === undefined) {
-      return refused(refusal('mysql-not-used', `The live release of ${target} has no MySQL store.`));
+    const missing = kinds.find((one) => state?.[one] === undefined);
+    if (project === null && missing !== undefined) {
+      const { notUsedCode, title } = SERVERS[missing];
+      return refused(refusal(notUsedCode, `The live release of ${target} has no ${title} store.`));
     }
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
     const redact = (text: string): Promise<string> => upkeep.redact(target, activation, text);
-    const [client, dumper] = psql ? ['psql', 'pg_dump'] : ['mysql', 'mysqldump'];
-    const line = psql || mysql ? [request.dump ? dumper : client, ...command] : command;
+    const server = kind && SERVERS[kind];
+    const line = server ? [request.dump ? server.dumpProgram : server.client, ...command] : command;
     // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
     const words = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
     const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
@@ -115,7 +116,8 @@ export function createExecService(deps: ExecDeps): ExecService {
     const recorded = { command: words, withLease, ...where, ...(onPage && { onPage }) };
     await registry.begin({ run, subject: target, activation }, who, recorded, requires);
     const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal, ...where };
-    const ofDatabase = inProject?.value ?? ((psql || mysql) && { psql: true as const });
+    // To the host, `psql` means the client of whichever server the state has.
+    const ofDatabase = inProject?.value ?? (kind && { psql: true as const });
     const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));

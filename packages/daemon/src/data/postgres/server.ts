@@ -1,6 +1,6 @@
 import type { DoctorCheck, PostgresCheck } from '@idunn/client';
-import { boundServerState, machineOfFiles, SERVER_NAMES, type StateContract, serverStoreOf } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { boundServerState, machineOfFiles, type StateContract, serverStoreOf } from '@idunn/config';
+import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
@@ -58,7 +58,7 @@ export async function postgresChecks({ fleet }: Context, hosts: Hosts): Promise<
 
 async function checksOf(hosts: Hosts, machine: string, target: string, state: StateContract): Promise<DoctorCheck[]> {
   const [kind, call] = state.mysql ? (['mysql', 'checkMysql'] as const) : (['postgres', 'checkPostgres'] as const);
-  let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${SERVER_NAMES[kind]}.`);
+  let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${SERVERS[kind].title}.`);
   try {
     const checks = await hosts.on(machine).upkeep[call]?.(target, state);
     if (checks !== undefined) return [...checks];

@@ -1,7 +1,15 @@
 // Observes the databases that a service runs: itself if it is a server, or else its project's containers.
 import type { DatabaseList } from '@idunn/client';
 import { type Plan, projectOf, SERVER_LOGIN, traitsOf } from '@idunn/config';
-import { type Outcome, ok, parseServer, SERVER_PASSWORD, SERVERS, type ServerProduct } from '@idunn/kernel';
+import {
+  DATABASE_KINDS,
+  type Outcome,
+  ok,
+  parseServer,
+  SERVER_PASSWORD,
+  SERVERS,
+  type ServerProduct,
+} from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { runsServer } from '../../apps/exec/project-database.ts';
 import { serverStatus } from '../../core/fleet/apps.ts';
@@ -9,9 +17,6 @@ import { servedLast } from '../../deploy/verify/dossier.ts';
 import { fleetContainers } from '../../hosts/machines/containers.ts';
 
 type Observed = Omit<DatabaseList['databases'][number], 'hasPassword'> & { readonly password: string | null };
-
-/** A fork comes before its original, whose images include it. */
-const KINDS = ['postgres', 'mariadb', 'mysql', 'valkey', 'redis', 'mongo'] as const;
 
 export async function observeDatabases(
   { drafting, engine }: ApiParts,
@@ -26,7 +31,9 @@ export async function observeDatabases(
   const containers = fleetContainers(context, drivers.hosts, engine);
   const databases: Observed[] = [];
   for (const service of projectOf(plan.launch)?.services ?? []) {
-    const [{ name }, kind] = [service, KINDS.find((one) => runsServer(service, one))];
+    const { name } = service;
+    // A fork's image also matches its original, which comes earlier in the table.
+    const kind = DATABASE_KINDS.findLast((one) => runsServer(service, one));
     if (kind === undefined || service.isOneOff) continue;
     const found = await containers.database(target, { service: name, kind }, signal);
     if (!found.ok) return found;

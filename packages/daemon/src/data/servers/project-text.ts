@@ -18,8 +18,7 @@ const MARIADB_VERSION = '11';
 /** What a second run leaves out stays as it is. */
 export function wantedContainer({ compose }: Binding, { kind, version, variables }: AddServerRequest): ProjectServer {
   const known = compose?.servers?.find((one) => one.kind === kind);
-  const usual = SERVERS[kind].store === null ? 'REDIS_URL' : 'DATABASE_URL';
-  const names = known === undefined && variables.length === 0 ? [usual] : variables;
+  const names = known === undefined && variables.length === 0 ? [SERVERS[kind].urlVariable] : variables;
   const parts = names.map((name) => [name, partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url'] as const);
   return {
     kind,

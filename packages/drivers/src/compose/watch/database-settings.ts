@@ -1,6 +1,5 @@
 // Reads a database's version and login from the variables that its official image documents. Pure.
-
-export type DatabaseImageKind = 'postgres' | 'mysql' | 'mariadb' | 'redis' | 'valkey' | 'mongo';
+import { DATABASES, type DatabaseProduct } from '@idunn/kernel';
 
 /** The `Config` of a container or of an image. */
 export interface EngineConfig {
@@ -43,60 +42,58 @@ type Login = Omit<DatabaseSettings, 'version'>;
 const portIn = (container: EngineConfig, usual: string, ...options: readonly string[]): number | null =>
   Number.parseInt(orDefault(optionIn(container, '--port', ...options), usual) ?? '', 10) || null;
 
-function postgresLogin(container: EngineConfig): Login {
+function postgresLogin(container: EngineConfig, usualPort: string): Login {
   const user = orDefault(settingIn(container, ['POSTGRES_USER', 'POSTGRESQL_USERNAME']), 'postgres');
   return {
-    port: portIn(container, settingIn(container, ['PGPORT']) ?? '5432', '-p', 'port'),
+    port: portIn(container, settingIn(container, ['PGPORT']) ?? usualPort, '-p', 'port'),
     user,
     database: orDefault(settingIn(container, ['POSTGRES_DB', 'POSTGRESQL_DATABASE']), user),
     password: settingIn(container, ['POSTGRES_PASSWORD', 'POSTGRESQL_PASSWORD']) ?? null,
   };
 }
 
-function mysqlLogin(container: EngineConfig): Login {
+function mysqlLogin(container: EngineConfig, usualPort: string): Login {
   const either = (name: string) => settingIn(container, [`MARIADB_${name}`, `MYSQL_${name}`]);
   const user = orDefault(either('USER'), 'root');
   return {
-    port: portIn(container, settingIn(container, ['MYSQL_TCP_PORT']) ?? '3306', '-P'),
+    port: portIn(container, settingIn(container, ['MYSQL_TCP_PORT']) ?? usualPort, '-P'),
     user,
     database: either('DATABASE') ?? null,
     password: either(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD') ?? null,
   };
 }
 
-const redisLogin = (container: EngineConfig): Login => ({
-  port: portIn(container, '6379'),
+const redisLogin = (container: EngineConfig, usualPort: string): Login => ({
+  port: portIn(container, usualPort),
   user: null,
   database: null,
   password: optionIn(container, '--requirepass') || null,
 });
 
-const mongoLogin = (container: EngineConfig): Login => ({
-  port: portIn(container, '27017'),
+const mongoLogin = (container: EngineConfig, usualPort: string): Login => ({
+  port: portIn(container, usualPort),
   user: settingIn(container, ['MONGO_INITDB_ROOT_USERNAME']) ?? null,
   database: null,
   password: settingIn(container, ['MONGO_INITDB_ROOT_PASSWORD']) ?? null,
 });
 
-const IMAGES: Readonly<
-  Record<DatabaseImageKind, { versionVariable: string; loginOf: (container: EngineConfig) => Login }>
-> = {
-  postgres: { versionVariable: 'PG_VERSION', loginOf: postgresLogin },
-  mysql: { versionVariable: 'MYSQL_VERSION', loginOf: mysqlLogin },
-  mariadb: { versionVariable: 'MARIADB_VERSION', loginOf: mysqlLogin },
-  redis: { versionVariable: 'REDIS_VERSION', loginOf: redisLogin },
-  valkey: { versionVariable: 'VALKEY_VERSION', loginOf: redisLogin },
-  mongo: { versionVariable: 'MONGO_VERSION', loginOf: mongoLogin },
+const LOGINS: Readonly<Record<DatabaseProduct, (container: EngineConfig, usualPort: string) => Login>> = {
+  postgres: postgresLogin,
+  mysql: mysqlLogin,
+  mariadb: mysqlLogin,
+  redis: redisLogin,
+  valkey: redisLogin,
+  mongo: mongoLogin,
 };
 
 export function databaseSettings(
-  kind: DatabaseImageKind,
+  kind: DatabaseProduct,
   container: EngineConfig,
   image: EngineConfig,
 ): DatabaseSettings {
-  const { versionVariable, loginOf } = IMAGES[kind];
+  const { versionVariable, port } = DATABASES[kind];
   // A project's .env often has a variable of this name too, so only the image's counts.
   const packaged = settingIn(image, [versionVariable]);
   const version = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(packaged ?? '')?.[1] ?? null;
-  return { version, ...loginOf(container) };
+  return { version, ...LOGINS[kind](container, String(port)) };
 }

@@ -1,11 +1,12 @@
 // What the engine and the disk tell about a container that runs a database. Nothing is run in the container.
-import { type Outcome, ok } from '@idunn/kernel';
+import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
-import { type DatabaseImageKind, type DatabaseSettings, databaseSettings } from './database-settings.ts';
+import { type DatabaseSettings, databaseSettings } from './database-settings.ts';
 import { type Engine, liveContainers, readJson, serviceOf } from './engine.ts';
 
-const DATA_PATH = /^\/(?:var\/lib\/(?:postgresql|mysql)|home\/postgres\/pgdata|data|bitnami)(?:\/|$)/;
+const DATA_PATHS = [...Object.values(SERVERS).map(({ dataPath }) => dataPath), '/home/postgres/pgdata', '/bitnami'];
+const DATA_PATH = new RegExp(`^(?:${DATA_PATHS.join('|')})(?:/|$)`);
 
 const words = z.array(z.string()).nullish();
 const configured = z.object({ Config: z.object({ Env: words, Cmd: words }) });
@@ -17,7 +18,7 @@ const volume = z.object({ Options: z.object({ device: z.string().optional() }).n
 export async function containerDatabase(
   context: Engine,
   target: string,
-  { service, kind }: Readonly<{ service: string; kind: DatabaseImageKind }>,
+  { service, kind }: Readonly<{ service: string; kind: DatabaseProduct }>,
   signal: AbortSignal,
 ): Promise<Outcome<(DatabaseSettings & { readonly bytes: number | null }) | null>> {
   const all = await liveContainers(context, target);

@@ -71,7 +71,7 @@ function BackupList(props: TabProps) {
   const session = useSession();
   // A running server is copied only in a backup of its app.
   const taker = (admitted && server?.backedUpWith) ?? target;
-  const isSqlServer = PRODUCTS[server?.kind ?? '']?.shell !== undefined;
+  const isSqlServer = Boolean(PRODUCTS[server?.kind ?? '']?.store);
   const key = backupTask(target);
   const task = useTask(key);
   const [chosen, setChosen] = useState<BackupAnswer | null>(null);

@@ -4,6 +4,6 @@ import { PRODUCTS } from '../servers/add-server.ts';
 
 /** The service whose backups hold this one's data; `null` if the person may not see it. Redis has files of its own. */
 export function useBackupOwner({ target, server }: TargetStatus): TargetStatus | null {
-  const isDumped = server !== undefined && PRODUCTS[server.kind]?.shell !== undefined;
+  const isDumped = server !== undefined && Boolean(PRODUCTS[server.kind]?.store);
   return useTarget((isDumped ? server.backedUpWith : null) ?? target);
 }

@@ -1,26 +1,12 @@
 import type { AddServerRequest, Answer, ServerAdded, ServerList } from '@idunn/client';
+import { type ProductRow, SERVERS } from '@idunn/schemas/traits';
 import { get, post } from '../../api.ts';
 import { after } from '../../clock.ts';
 
 const LOOK_EVERY_MS = 500;
 
-interface Product {
-  readonly title: string;
-  /** The variable that an app gets by default. */
-  readonly variable: string;
-  /** It has the machine's version. */
-  readonly isPackaged?: true;
-  /** For a SQL server, the word in `idunn WORD shell`. */
-  readonly shell?: string;
-}
-
-export const PRODUCTS: Readonly<Record<string, Product>> = {
-  postgres: { title: 'PostgreSQL', shell: 'postgres', variable: 'DATABASE_URL' },
-  mysql: { title: 'MySQL', shell: 'mysql', variable: 'DATABASE_URL' },
-  mariadb: { title: 'MariaDB', shell: 'mysql', variable: 'DATABASE_URL', isPackaged: true },
-  redis: { title: 'Redis', variable: 'REDIS_URL' },
-  valkey: { title: 'Valkey', variable: 'REDIS_URL' },
-};
+/** The table of servers, for a kind that the API gives as any text. */
+export const PRODUCTS: Readonly<Record<string, ProductRow>> = SERVERS;
 
 /** Resolves once the server runs and the app is linked to it. The daemon goes on if the page is closed. */
 export async function addServer(app: string, request: AddServerRequest): Promise<Answer<ServerAdded>> {

@@ -1,6 +1,7 @@
 // The version, size and login of a database server, or of each database container of a Compose project.
 import type { DatabaseList, DatabasePassword, TargetStatus } from '@idunn/client';
 import { bytes } from '@idunn/client/words';
+import { DATABASES } from '@idunn/schemas/traits';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { post, useAnswer } from '../../api.ts';
@@ -15,20 +16,9 @@ import { PRODUCTS } from './add-server.ts';
 
 type Database = DatabaseList['databases'][number];
 
-const SCHEMES: Readonly<Record<Database['kind'], string>> = {
-  postgres: 'postgresql',
-  mysql: 'mysql',
-  mariadb: 'mysql',
-  redis: 'redis',
-  valkey: 'redis',
-  mongo: 'mongodb',
-};
-
-const titleOf = ({ kind }: Database): string => (kind === 'mongo' ? 'MongoDB' : (PRODUCTS[kind]?.title ?? kind));
-
 function urlOf({ kind, user, host, port, database }: Database, password: string | null): string {
   const login = [user ?? '', ...(password === null ? [] : [password])].map(encodeURIComponent).join(':');
-  return `${SCHEMES[kind]}://${login && `${login}@`}${host}:${port}/${encodeURIComponent(database ?? '')}`;
+  return `${DATABASES[kind].scheme}://${login && `${login}@`}${host}:${port}/${encodeURIComponent(database ?? '')}`;
 }
 
 const useDatabases = ({ target, server, project, admitted }: TargetStatus) =>
@@ -66,10 +56,10 @@ function DatabaseCard({
   ) : (
     <span className="muted">Only an admin can see it.</span>
   );
-  const shell = PRODUCTS[kind]?.shell;
+  const shell = PRODUCTS[kind]?.store ?? undefined;
   const opens = server ? server.backedUpWith : `${target} --container ${name}`;
   const facts = {
-    Version: `${titleOf(database)} ${version ?? '(version not known)'}`,
+    Version: `${DATABASES[kind].title} ${version ?? '(version not known)'}`,
     'Size on disk': database.bytes === null ? 'not known' : bytes(database.bytes),
     Address: (
       <>

@@ -27,11 +27,11 @@ export function AddDatabase({ app, ...props }: ServerDialogProps & { readonly on
           ))}
         </select>
       </Field>
-      {!PRODUCTS[kind]?.isPackaged && <TextField label="Version (optional)" name="version" />}
+      {!PRODUCTS[kind]?.packaged && <TextField label="Version (optional)" name="version" />}
       <TextField
         label="Variable (optional)"
         name="variables"
-        placeholder={PRODUCTS[kind]?.variable}
+        placeholder={PRODUCTS[kind]?.urlVariable}
         hint="Where the app reads the URL. If it has no URL, list its names, such as DB_HOST, DB_PASSWORD."
       />
       <p className="muted">

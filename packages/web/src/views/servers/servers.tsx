@@ -15,6 +15,8 @@ import { ServerSummary } from './database.tsx';
 import { AddDatabase, StartEmpty } from './dialogs.tsx';
 
 const LOOK_EVERY_MS = 1_000;
+const TITLES = Object.values(PRODUCTS).map(({ title }) => title);
+const HINT = `Run a ${TITLES.slice(0, -1).join(', ')} or ${TITLES.at(-1)} server beside this app.`;
 
 export function Servers({ status, version }: TabProps) {
   const { target: app, parts = [], partOf, static: site, admitted } = status;
@@ -41,7 +43,7 @@ export function Servers({ status, version }: TabProps) {
   return (
     <Section
       title={parts.every(({ server }) => server) ? 'Databases' : 'Databases and other parts'}
-      hint={parts.length === 0 && 'Run a PostgreSQL, MySQL, MariaDB, Redis or Valkey server beside this app.'}
+      hint={parts.length === 0 && HINT}
       action={
         may && (
           <button type="button" onClick={() => setDialog('add')}>

@@ -1,6 +1,6 @@
 import { writersText } from '@idunn/client/database-words';
 import { podsText } from '@idunn/client/words';
-import { SERVER_NAMES, serverStoreOf } from '@idunn/schemas/traits';
+import { SERVERS, serverStoreOf } from '@idunn/schemas/traits';
 import { Link } from 'wouter';
 import { ActionButton } from '../../actions/action-button.tsx';
 import { Ago, Digest } from '../../components/index.ts';
@@ -53,7 +53,7 @@ export default function Details({ status }: TabProps) {
         }}
       />
       <Table
-        title={server ? SERVER_NAMES[server.kind] : ''}
+        title={server ? SERVERS[server.kind].title : ''}
         rows={server && [server]}
         columns={{ Database: (one) => <code>{one.database}</code>, Writers: writersText }}
       />

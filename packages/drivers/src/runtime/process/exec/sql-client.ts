@@ -1,6 +1,7 @@
 import { chmod, lstat, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { type ServerKind, serverStoreOf } from '@idunn/config/traits';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { installedPrograms, libpqVariables, readRootCertificates } from '@idunn/stores';
 import { mysqlClientOf } from '@idunn/stores/mysql/client';
@@ -30,7 +31,8 @@ export async function prepareClient(
   { logins, bubblewrap: configured = findBubblewrap }: ProcessDriverOptions,
   undo: (() => unknown)[],
 ): Promise<Outcome<DatabaseClientStart>> {
-  if (!state || logins === undefined) throw new TypeError('a client needs a store in a server');
+  const server = serverStoreOf(state);
+  if (!state || server === undefined || logins === undefined) throw new TypeError('a client needs a store in a server');
   const bubblewrap = pathOf(configured);
   if (bubblewrap === null) return lacking('bubblewrap');
   const url = await logins.urlOf(state, withLease ? { kind: 'holder', activation } : { kind: 'reader' });
@@ -42,7 +44,7 @@ export async function prepareClient(
     shown.push(made);
     return made;
   }
-  const client: Outcome<Client> = await (state.mysql ? mysqlClientOf : psqlOf)(url.value, copy);
+  const client = await CLIENTS[server.kind](url.value, copy);
   if (!client.ok) return client;
   const { argv, variables, socket = '' } = client.value;
   shown.push(join(argv[0], '../../share'), socket);
@@ -65,6 +67,10 @@ interface Client {
   readonly variables: Readonly<Record<string, string>>;
   readonly socket?: string;
 }
+
+type ClientOf = (url: string, copy: (file: string) => Promise<string>) => Promise<Outcome<Client>>;
+
+const CLIENTS: Readonly<Record<ServerKind, ClientOf>> = { postgres: psqlOf, mysql: mysqlClientOf };
 
 function lacking(missing: string): Outcome<never> {
   const remedy = `Run sudo apt install ${missing} there.`;

@@ -1,0 +1,177 @@
+// The table of database servers. This file imports nothing, so the page and helper processes can load it.
+
+/** What Idunn needs to recognize a database in a container, and to show its address. */
+interface DatabaseRow {
+  readonly title: string;
+  readonly port: number;
+  /** The scheme of the URL that the page shows, and that an app in a Compose project gets. */
+  readonly scheme: string;
+  /** Matches each word for it in other people's URL schemes and variable names. */
+  readonly aliases: RegExp;
+  /** Matches the last part of the name of each image that runs it, or a fork of it. */
+  readonly imageNames: RegExp;
+  /** The variable in which its official image states its version. */
+  readonly versionVariable: string;
+}
+
+/** A database server that Idunn can also run. */
+export interface ProductRow extends DatabaseRow {
+  /** The kind of store that an app has in it. The row of that name is a `StoreRow`. */
+  readonly store: string | null;
+  /** The variable in which an app gets the URL by default. */
+  readonly urlVariable: string;
+  /** A regular expression for the prefixes of the variables that hold a part of its login. */
+  readonly variablePrefixes: string;
+  /** The repository of its official image. */
+  readonly image: string;
+  /** The directory under which that image keeps the data. */
+  readonly dataPath: string;
+  /** The version that a new binding gets. */
+  readonly version: string | null;
+  /** What a binding without a version has always meant. Its files are of that version, so this never changes. */
+  readonly unnamedVersion: string | null;
+  /** The oldest major version that Idunn installs. */
+  readonly oldestMajor: number | null;
+  /** Two versions can use the same files if this many of their leading numbers agree. */
+  readonly majorNumbers: number;
+  /** Set if the server comes from the machine's package. Idunn installs the others. */
+  readonly packaged: { readonly path: string; readonly remedy: string } | null;
+}
+
+/** A server whose databases Idunn manages as stores. */
+interface StoreRow extends ProductRow {
+  /** Its SQL client. A request to `exec` asks for the client by a field of this name. */
+  readonly client: string;
+  readonly dumpProgram: string;
+  /** The code of the refusal for a service that has no such store. */
+  readonly notUsedCode: string;
+  /** Whether a binding may let two versions write to the store at once. */
+  readonly canOverlap: boolean;
+  /** Whether a rehearsal sees every change of the store. */
+  readonly isComparedExactly: boolean;
+}
+
+const postgres = {
+  title: 'PostgreSQL',
+  port: 5432,
+  scheme: 'postgresql',
+  aliases: /^(?:postgres(?:ql)?|postgis|pg(?:sql)?|psql)$/i,
+  imageNames: /^(?:postgres(?:ql)?|postgis|pgvector|pgvecto-rs|pgautoupgrade|paradedb|timescaledb(?:-ha)?)$/,
+  versionVariable: 'PG_VERSION',
+  store: 'postgres',
+  urlVariable: 'DATABASE_URL',
+  variablePrefixes: 'POSTGRES(?:QL)?|PG',
+  image: 'postgres',
+  dataPath: '/var/lib/postgresql',
+  version: '18',
+  unnamedVersion: '17',
+  oldestMajor: 14,
+  majorNumbers: 1,
+  packaged: null,
+  client: 'psql',
+  dumpProgram: 'pg_dump',
+  notUsedCode: 'postgres-not-used',
+  canOverlap: true,
+  isComparedExactly: true,
+} as const satisfies StoreRow;
+
+const mysql = {
+  title: 'MySQL',
+  port: 3306,
+  scheme: 'mysql',
+  aliases: /^(?:mysql2?|mariadb|trilogy)$/i,
+  imageNames: /^(?:mysql|mariadb|percona)(?:-server)?$/,
+  versionVariable: 'MYSQL_VERSION',
+  store: 'mysql',
+  urlVariable: 'DATABASE_URL',
+  variablePrefixes: 'MYSQL|MARIADB',
+  image: 'mysql',
+  dataPath: '/var/lib/mysql',
+  version: '9',
+  unnamedVersion: '8.4',
+  oldestMajor: 8,
+  majorNumbers: 2,
+  packaged: null,
+  client: 'mysql',
+  dumpProgram: 'mysqldump',
+  notUsedCode: 'mysql-not-used',
+  canOverlap: false,
+  // The comparison misses some changes, such as that of ON DELETE.
+  isComparedExactly: false,
+} as const satisfies StoreRow;
+
+const mariadb = {
+  ...mysql,
+  title: 'MariaDB',
+  imageNames: /^mariadb(?:-server)?$/,
+  versionVariable: 'MARIADB_VERSION',
+  image: 'mariadb',
+  version: null,
+  unnamedVersion: null,
+  oldestMajor: null,
+  packaged: {
+    path: '/usr/sbin/mariadbd',
+    remedy:
+      'Idunn cannot install MariaDB. Run sudo apt install mariadb-server, whose own server may stay stopped. ' +
+      'Or run the official image with idunn up NAME --image mariadb, and store its URL as for a hosted server. ' +
+      'Or take MySQL, which needs neither: idunn add mysql.',
+  },
+} as const satisfies StoreRow;
+
+const redis = {
+  title: 'Redis',
+  port: 6379,
+  scheme: 'redis',
+  aliases: /^(?:rediss?|valkeys?)$/i,
+  imageNames: /^(?:redis|valkey)$/,
+  versionVariable: 'REDIS_VERSION',
+  store: null,
+  urlVariable: 'REDIS_URL',
+  variablePrefixes: 'REDIS|VALKEY',
+  image: 'redis',
+  dataPath: '/data',
+  version: '8',
+  unnamedVersion: '8',
+  oldestMajor: 7,
+  majorNumbers: 1,
+  packaged: null,
+} as const satisfies ProductRow;
+
+const valkey = {
+  ...redis,
+  title: 'Valkey',
+  imageNames: /^valkey$/,
+  versionVariable: 'VALKEY_VERSION',
+  image: 'valkey/valkey',
+  version: '9',
+  unnamedVersion: '9',
+  oldestMajor: 8,
+} as const satisfies ProductRow;
+
+const mongo = {
+  title: 'MongoDB',
+  port: 27_017,
+  scheme: 'mongodb',
+  aliases: /^mongo(?:db)?$/i,
+  imageNames: /^mongo(?:db)?$/,
+  versionVariable: 'MONGO_VERSION',
+} as const satisfies DatabaseRow;
+
+const STORE_SERVERS = { postgres, mysql } as const;
+
+/** The kinds of store that are in a server. */
+export type ServerKind = keyof typeof STORE_SERVERS;
+export const SERVER_STORE_KINDS = Object.keys(STORE_SERVERS) as readonly ServerKind[];
+
+/** The values of `kind` in a `[[state.store]]`. */
+export const STORE_KINDS: readonly ('sqlite' | 'files' | ServerKind)[] = ['sqlite', 'files', ...SERVER_STORE_KINDS];
+
+/** The servers that Idunn runs beside an app, by the names of `source.server`. A fork comes after its original. */
+export const SERVERS = { ...STORE_SERVERS, mariadb, redis, valkey } as const;
+export type ServerProduct = keyof typeof SERVERS;
+export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerProduct[];
+
+/** The databases that Idunn recognizes among the containers of a Compose project. */
+export const DATABASES = { ...SERVERS, mongo } as const;
+export type DatabaseProduct = keyof typeof DATABASES;
+export const DATABASE_KINDS = Object.keys(DATABASES) as readonly DatabaseProduct[];
