@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { parseAgentFile, withSetting, withTopLevel } from '@idunn/config';
+import { parseAgentFile } from '@idunn/config';
+import { withSetting, withTopLevel } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { quotedPath } from '@idunn/kernel/ownership';
 

@@ -2,9 +2,6 @@ export { inherited } from './binding/access.ts';
 export type { ComposeBinding } from './binding/compose.ts';
 export {
   type WrittenVariable,
-  withoutTable,
-  withSetting,
-  withTopLevel,
   withVariable,
   withWorkloadText,
 } from './binding/edit-environment.ts';

@@ -1,4 +1,6 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
+
+export { keyOf, quoted, tomlOrEmpty, valueAt } from '@idunn/config/toml';
 export { uniqueUser, useradd } from './accounts.ts';
 export { holdsSecret } from './asked.ts';
 export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';
@@ -92,6 +94,5 @@ export {
 } from './write/image.ts';
 export { mergedText } from './write/merge.ts';
 export { DJANGO_MIGRATION, RECIPE, recipeText, withoutMigrations } from './write/recipe.ts';
-export { tomlOrEmpty, valueAt } from './write/sections.ts';
 export { shortened } from './write/shorten.ts';
-export { comment, keyOf, listOf, paragraphs, quoted } from './write/toml.ts';
+export { comment, listOf, paragraphs } from './write/toml.ts';

@@ -1,8 +1,8 @@
+import { sectionsOf, valueAt, valueIn } from '@idunn/config/toml';
 import { generatedSecret } from './asked.ts';
 import { IN_IMAGE } from './dockerfile/container.ts';
 import { type AnyProposal, declaredFact, type Store, type Variable } from './model.ts';
 import { isWithin } from './paths.ts';
-import { sectionsOf, valueAt, valueIn } from './write/sections.ts';
 
 /** None if the text is no TOML. */
 function sectionsIn(text: string): ReturnType<typeof sectionsOf> {

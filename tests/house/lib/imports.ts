@@ -49,7 +49,7 @@ export const ROOMS: Readonly<
   agent: {
     may: ['kernel', 'config', 'release', 'readiness', 'authority', 'machine', 'host', 'system', 'stores', 'drivers'],
   },
-  init: { may: ['kernel', 'schemas'] },
+  init: { may: ['kernel', 'schemas', 'config'] },
   client: { may: ['kernel', 'schemas'], inFolder: { init: 'released' } },
   daemon: {
     may: [

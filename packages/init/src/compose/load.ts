@@ -1,7 +1,7 @@
 // Puts the files of a compose project together, by chapters 5, 13 and 14 of https://github.com/compose-spec.
 import { posix } from 'node:path';
+import { isTable } from '@idunn/config/toml';
 import { type Document, isNode, isPair, parseAllDocuments, visit } from 'yaml';
-import { isTable } from '../write/sections.ts';
 import { type ComposeVariables, envFileOf, interpolate, unsetMark, valueOf } from './interpolate.ts';
 import { type ComposeService, type ComposeTable, listed, longForm, serviceOf, tableOf } from './service.ts';
 

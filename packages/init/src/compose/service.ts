@@ -1,6 +1,6 @@
 // One service of a compose file, whichever syntax each key has (chapter 5 of the specification).
 import { posix } from 'node:path';
-import { isTable } from '../write/sections.ts';
+import { isTable } from '@idunn/config/toml';
 import { type ComposeValue, settled, unsetMark, valueOf } from './interpolate.ts';
 import { splitLine } from './split-line.ts';
 

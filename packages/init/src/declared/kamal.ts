@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
+import { isTable } from '@idunn/config/toml';
 import { z } from 'zod';
 import { requiredMark } from '../compose/interpolate.ts';
 import { listed, longForm, serviceOf, tableOf } from '../compose/service.ts';
 import type { Facts } from '../facts.ts';
-import { isTable } from '../write/sections.ts';
 import { describeService } from './compose.ts';
 import { notFollowed, notScheduled, optionalText, several, shaped, table, yamlOf } from './documents.ts';
 import type { DeploymentFile } from './model.ts';

@@ -2,11 +2,11 @@ import { readFile } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { tomlOrEmpty, valueAt } from '@idunn/config/toml';
 import { engineSocket } from '@idunn/kernel/dockerfile';
 import { readTextFile } from '@idunn/kernel/text';
 import { IMAGE_FILES } from '../declared/files.ts';
 import type { Facts } from '../facts.ts';
-import { tomlOrEmpty, valueAt } from '../write/sections.ts';
 
 const ANSWER_MS = 5_000;
 const ALL_IDS = String(2 ** 32 - 1);

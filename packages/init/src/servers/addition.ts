@@ -1,11 +1,11 @@
 // Decides what `idunn add` writes.
 
+import { sectionsOf, textOfSections, valueAt, withKey } from '@idunn/config/toml';
 import { majorOfServer, type NamedServer, otherMajor, parseServer, SERVERS, versionOfServer } from '@idunn/kernel';
 import { withDefaults } from '@idunn/kernel/defaults';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
 import { withRecipe } from '../write/image.ts';
-import { sectionsOf, textOfSections, valueAt, withKey } from '../write/sections.ts';
 import { type DataInFile, isFileValue, leaveSqlite, storesOf } from './sqlite.ts';
 import { serverValue } from './variables.ts';
 import {

@@ -1,8 +1,8 @@
 // The SQLite file that a database server takes the place of.
 
+import { sectionsOf, textOfSections, valueAt } from '@idunn/config/toml';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { parse } from 'smol-toml';
-import { sectionsOf, textOfSections, valueAt } from '../write/sections.ts';
 
 /** A `[[state.store]]` of a recipe. */
 interface RecipeStore {

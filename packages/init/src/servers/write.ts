@@ -1,20 +1,23 @@
 // The binding of a server that Idunn runs, and what an app's files need to use it.
 
-import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
-import { isShellName } from '../guess/started.ts';
-import { stateText } from '../write/binding.ts';
 import {
+  keyOf,
   namesDefaults,
+  quoted,
   sectionsOf,
   type TomlSection,
   textOfSections,
   valueIn,
   withItem,
   withKey,
+  withoutCommentLines,
   withSection,
   withTable,
-} from '../write/sections.ts';
-import { comment, keyOf, lines, listOf, paragraphs, quoted, setting } from '../write/toml.ts';
+} from '@idunn/config/toml';
+import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
+import { isShellName } from '../guess/started.ts';
+import { stateText } from '../write/binding.ts';
+import { comment, lines, listOf, paragraphs, setting } from '../write/toml.ts';
 
 export interface WantedServer extends NamedServer {
   /** The service that it is part of. */
@@ -139,7 +142,7 @@ export function withCommandGranted(binding: string, recipe: string): string {
 export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[], id = STORE) {
   let sections = sectionsOf(recipe);
   if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
-    const stateless = sectionsOf(recipe.replace(/^# No \[state\].*\n\n?/gm, ''));
+    const stateless = sectionsOf(withoutCommentLines(recipe, '# No [state]'));
     sections = withTable(stateless, `state.store#${id}`, { id, kind: store }, '');
   }
   for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');

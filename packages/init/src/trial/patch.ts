@@ -1,9 +1,5 @@
 // Applies a trial's edits to the recipe and the binding in place.
 
-import { GUESS_MARK } from '@idunn/kernel';
-import type { TryRequest } from '@idunn/schemas';
-import { standInFor } from '../stand-ins.ts';
-import { stateText } from '../write/binding.ts';
 import {
   namesDefaults,
   sectionsOf,
@@ -12,9 +8,14 @@ import {
   valueIn,
   withItem,
   withKey,
+  withoutComment,
   withSection,
   withTable,
-} from '../write/sections.ts';
+} from '@idunn/config/toml';
+import { GUESS_MARK } from '@idunn/kernel';
+import type { TryRequest } from '@idunn/schemas';
+import { standInFor } from '../stand-ins.ts';
+import { stateText } from '../write/binding.ts';
 import { comment } from '../write/toml.ts';
 import type { TrialAttempt, TrialEdit } from './model.ts';
 
@@ -101,6 +102,3 @@ export function trialVariables(corrections: readonly TrialCorrection[]): NonNull
   }
   return variables;
 }
-
-const withoutComment = (sections: Sections, pattern: RegExp): Sections =>
-  sections.map((one) => ({ ...one, lead: one.lead.replace(pattern, '').replace(/^\n$/, one.header && '\n') }));

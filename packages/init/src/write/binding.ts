@@ -1,11 +1,12 @@
 import { posix } from 'node:path';
+import { keyOf, quoted } from '@idunn/config/toml';
 import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
 import { searchPath } from '../search-path.ts';
 import { programsOf, startedPrograms, toolOf } from '../versions/tools.ts';
 import { RECIPE } from './recipe.ts';
-import { comment, guessLine, keyOf, lines, listOf, paragraphs, quoted, setting } from './toml.ts';
+import { comment, guessLine, lines, listOf, paragraphs, setting } from './toml.ts';
 
 /** What the machine and the fleet add to a proposal. */
 export interface BindingResources {

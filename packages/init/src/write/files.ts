@@ -1,12 +1,12 @@
 import { posix } from 'node:path';
+import { keyOf, sectionsOf, textOfSections, withKey, withTable } from '@idunn/config/toml';
 import type { Facts } from '../facts.ts';
 import type { AnyProposal, Proposal, ProposedServer } from '../model.ts';
 import { serverBinding, withServer, withServerStore } from '../servers/write.ts';
 import { type BindingResources, bindingText } from './binding.ts';
 import { imageBindingText, withRecipe } from './image.ts';
 import { RECIPE, recipeText, tasksText } from './recipe.ts';
-import { sectionsOf, textOfSections, withKey, withTable } from './sections.ts';
-import { keyOf, paragraphs } from './toml.ts';
+import { paragraphs } from './toml.ts';
 
 interface ProposedFiles {
   /** Relative to the program's directory. `null` for a service without a repository, whose `recipe` is empty. */

@@ -1,4 +1,5 @@
-import { comment, paragraphs, quoted } from './toml.ts';
+import { quoted } from '@idunn/config/toml';
+import { comment, paragraphs } from './toml.ts';
 
 /** Renders a personal fleet. Everything is in one directory, unless `runtime` or `releases` is absolute. */
 export function fleetText(id: string, runtime: string, releases = 'releases'): string {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sectionsOf, valueIn } from '@idunn/config/toml';
 import { parse } from 'smol-toml';
 import { hasImage, type ImageService, imageBindingText, withImage } from './image.ts';
-import { sectionsOf, valueIn } from './sections.ts';
 
 const wiki: ImageService = { target: 'wiki', image: 'acme/wiki:4', protocol: 'http', volumes: [], variables: [] };
 const place = { stateRoot: '/var/lib/wiki', port: 8_080 };

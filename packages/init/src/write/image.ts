@@ -1,3 +1,15 @@
+import {
+  quoted,
+  sectionsOf,
+  type TomlSection,
+  textOfSections,
+  tomlOrEmpty,
+  valueAt,
+  valueIn,
+  withKey,
+  withLiteral,
+  withSection,
+} from '@idunn/config/toml';
 import { volumeStore } from '@idunn/kernel/text';
 import type { AskedVariable, ProposedHealth, Store, Variable } from '../model.ts';
 import { POSTGRES_STORE } from '../postgres/logins.ts';
@@ -10,17 +22,7 @@ import {
   routeText,
   stateText,
 } from './binding.ts';
-import {
-  sectionsOf,
-  type TomlSection,
-  textOfSections,
-  tomlOrEmpty,
-  valueAt,
-  valueIn,
-  withKey,
-  withSection,
-} from './sections.ts';
-import { comment, lines, listOf, paragraphs, quoted, setting } from './toml.ts';
+import { comment, lines, listOf, paragraphs, setting } from './toml.ts';
 
 /** What is known of a ready-made image. Each plan reads from the image what is left out here. */
 export interface ImageService {
@@ -117,9 +119,9 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
 export function withRecipe(binding: string, change: (recipe: string) => string): string {
   const sections = sectionsOf(binding);
   const old = String(valueIn(sections, 'source.fallback', 'recipe'));
-  const [literal, recipe] = [`'''\n${old}'''`, change(old)];
-  if (binding.includes(literal) && !recipe.includes("'''")) return binding.replace(literal, () => `'''\n${recipe}'''`);
-  return textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
+  const recipe = change(old);
+  const asLiteral = withLiteral(binding, 'source.fallback.recipe', recipe);
+  return asLiteral ?? textOfSections(withKey(sections, 'source.fallback', 'recipe', recipe, ''));
 }
 
 export const hasImage = (binding: string): boolean => valueAt(tomlOrEmpty(binding), ['source', 'image']) !== undefined;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sectionsOf, textOfSections } from '@idunn/config/toml';
 import { parse } from 'smol-toml';
 import { mergedText } from './merge.ts';
-import { sectionsOf, textOfSections } from './sections.ts';
 
 const always = (): boolean => true;
 const EARLIER = `# Head

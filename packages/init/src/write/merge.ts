@@ -7,7 +7,7 @@ import {
   type TomlSection,
   textOfSections,
   withSection,
-} from './sections.ts';
+} from '@idunn/config/toml';
 
 /** Keys whose items are independent of each other. Any other value is replaced whole. */
 const COLLECTIONS = /^(?:required_environment|secrets|scratch|programs|allowed_programs|environment)$/;

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { quoted } from '@idunn/config/toml';
 import { imageLines } from '../dockerfile/write.ts';
 import { onlyMigrates } from '../guess/only-migrates.ts';
 import { stepIn } from '../guess/subfolder.ts';
@@ -12,7 +13,7 @@ import {
   type ProposedSite,
   protocolOf,
 } from '../model.ts';
-import { comment, guessLine, lines, paragraphs, quoted, setting } from './toml.ts';
+import { comment, guessLine, lines, paragraphs, setting } from './toml.ts';
 
 /** The recipe's path, relative to the program's directory. */
 export const RECIPE = 'deployment/idunn/recipe.toml';

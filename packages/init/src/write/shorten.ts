@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { sectionsOf, type TomlSection, textOfSections, tomlOrEmpty, valueAt, withKey } from '@idunn/config/toml';
 import { GUESS_MARK } from '@idunn/kernel';
 import { DEFAULTS_NAME, type FilledFile, withDefaults } from '@idunn/kernel/defaults';
 import { parse } from 'smol-toml';
 import { RECIPE } from './recipe.ts';
-import { sectionsOf, type TomlSection, textOfSections, tomlOrEmpty, valueAt, withKey } from './sections.ts';
 
 const DOCS = 'docs/reference/defaults.md';
 const OF_RECIPE = `# The usual settings for steps, the release and the route: ${DOCS}.\n`;

@@ -1,16 +1,6 @@
+import { inline } from '@idunn/config/toml';
 import { GUESS_MARK } from '@idunn/kernel';
 import type { ProposedArgument } from '../model.ts';
-
-/** Quotes a TOML string. JSON's escapes are valid in TOML. */
-export const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', '\\u007f');
-
-/** Formats a value on one line. */
-export function inline(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
-  if (typeof value !== 'object' || value === null) return typeof value === 'string' ? quoted(value) : String(value);
-  const pairs = Object.entries(value).map(([key, one]) => `${keyOf(key)} = ${inline(one)}`);
-  return `{ ${pairs.join(', ')} }`;
-}
 
 export const listOf = (words: readonly ProposedArgument[]): string => inline(words);
 
@@ -37,6 +27,3 @@ export const guessLine = (evidence: string | undefined): readonly string[] =>
 /** Joins the paragraphs of a file, omitting empty ones. */
 export const paragraphs = (parts: readonly (string | null)[]): string =>
   `${parts.filter((part) => part !== null && part !== '').join('\n\n')}\n`;
-
-/** Formats a table key, unquoted if TOML allows that. */
-export const keyOf = (name: string): string => (/^[A-Za-z0-9_-]+$/.test(name) ? name : quoted(name));

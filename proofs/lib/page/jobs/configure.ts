@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
-import { withSetting } from '@idunn/config';
+import { withSetting } from '@idunn/config/toml';
 import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
 import { NO_MINIO, startMinio } from '@idunn/replication/testing';
 import type { Page } from 'playwright-core';

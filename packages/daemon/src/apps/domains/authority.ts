@@ -1,9 +1,10 @@
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { tableText } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FleetSource } from '../../core/fleet/fleet-source.ts';
 
-const TABLE = '\n[acme]\ndirectory = "https://acme-v02.api.letsencrypt.org/directory"\nagree_to_terms = true\n';
+const TABLE = tableText('acme', { directory: 'https://acme-v02.api.letsencrypt.org/directory', agree_to_terms: true });
 
 /** Adds Let's Encrypt to a valid fleet.toml that names no certificate authority, if a person agreed to its terms. */
 export async function ensureAuthority(fleet: FleetSource, hasAgreed: boolean): Promise<Outcome<'named'>> {

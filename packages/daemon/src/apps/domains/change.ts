@@ -1,21 +1,15 @@
 import { dirname } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { ChangeDomainsRequest, RouteChange, SetPasswordRequest } from '@idunn/client';
-import {
-  type BindingDocument,
-  isClusterBinding,
-  isStaticBinding,
-  placesOfBinding,
-  refusedCell,
-  withSetting,
-} from '@idunn/config';
+import { type BindingDocument, isClusterBinding, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/config';
+import { tomlOf, withSetting } from '@idunn/config/toml';
 import { loginDigest, loginHash } from '@idunn/drivers';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../../access/page/domain-record.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
-import { callersOf, domainsIn, holderOf, requestedDomains, tomlOf, withDomains } from './edit.ts';
+import { callersOf, domainsIn, holderOf, requestedDomains, withDomains } from './edit.ts';
 import { addressOf, withHostVariables } from './host-variables.ts';
 import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from './list.ts';
 import { twinOf } from './name.ts';

@@ -9,8 +9,8 @@ import {
   type ListenAddress,
   parseBinding,
   reachedAt,
-  withSetting,
 } from '@idunn/config';
+import { tableText, tomlOf, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { domainOf, twinOf } from './name.ts';
 
@@ -78,13 +78,6 @@ function publicAddresses({ node }: Binding, others: readonly Binding[]): Record<
   return { listen: { host: '0.0.0.0', port: 443 }, redirect: { host: '0.0.0.0', port: 80 } };
 }
 
-export function tomlOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(tomlOf).join(', ')}]`;
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
-  const pairs = Object.entries(value).map(([key, one]) => `${/^\w+$/.test(key) ? key : tomlOf(key)} = ${tomlOf(one)}`);
-  return `{ ${pairs.join(', ')} }`;
-}
-
 /**
  * The text of a binding with these names. A first name moves the route to HTTPS. Without names a route would answer
  * for every name, so it moves to `localPort` on loopback. In a cluster, only names make a Service public.
@@ -125,6 +118,6 @@ export function withDomains(
   );
   if (!isFirst) return text;
   // `idunn init` reads this spelling, but an inline `route` cannot have it.
-  const asTable = `${text.trimEnd()}\n\n[route.tls]\nacme = true\n`;
+  const asTable = `${text.trimEnd()}\n${tableText('route.tls', { acme: true })}`;
   return parseBinding(asTable, document.file).ok ? asTable : withSetting(text, 'route', 'tls', '{ acme = true }');
 }

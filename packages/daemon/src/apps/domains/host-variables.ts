@@ -7,10 +7,9 @@ import {
   compileRoute,
   HOST_VARIABLES,
   isClusterBinding,
-  withSetting,
 } from '@idunn/config';
+import { tomlOf, withSetting } from '@idunn/config/toml';
 import { boundTo, settingOf } from '../variables/settings.ts';
-import { tomlOf } from './edit.ts';
 
 export function addressOf(bound: BindingDocument, name?: string): string {
   const route = compileRoute(bound, undefined);

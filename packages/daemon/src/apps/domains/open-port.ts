@@ -1,10 +1,10 @@
 import type { Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
-import { type BindingDocument, isClusterBinding, withSetting } from '@idunn/config';
+import { type BindingDocument, isClusterBinding } from '@idunn/config';
+import { tomlOf, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { applyEdit, parseEdited } from './apply.ts';
 import { serverAddressOf } from './dns.ts';
-import { tomlOf } from './edit.ts';
 import { withHostVariables } from './host-variables.ts';
 import type { DomainDeps } from './list.ts';
 

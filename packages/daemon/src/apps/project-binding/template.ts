@@ -9,9 +9,9 @@ import {
   passwordVariableOf,
   type TemplateRequest,
   templateRequestIn,
-  withSetting,
   withVariable,
 } from '@idunn/config';
+import { withSetting } from '@idunn/config/toml';
 import type { Outcome } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';

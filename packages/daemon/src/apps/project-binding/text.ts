@@ -1,8 +1,8 @@
 // The text of a project's binding, from its draft to its later edits.
 import type { ChangeProjectRequest, DraftProjectRequest } from '@idunn/client';
-import { type BindingDocument, type ListenAddress, withSetting } from '@idunn/config';
+import { type BindingDocument, type ListenAddress } from '@idunn/config';
+import { tomlOf, withoutCommentLines, withSetting } from '@idunn/config/toml';
 import { DAILY_BACKUPS, listOf, quoted } from '@idunn/init';
-import { tomlOf } from '../domains/edit.ts';
 import { DRAFT_LINE } from './stage.ts';
 
 /** With `originLines`, the commits come from a Git server. */
@@ -91,5 +91,5 @@ export function changedText(
     set('route', 'compress', true);
   }
   const text = settings.reduce((sum, setting) => withSetting(sum, ...setting), document.text);
-  return request.completes === true ? text.replace(DRAFT_LINE, '') : text;
+  return request.completes === true ? withoutCommentLines(text, DRAFT_LINE) : text;
 }

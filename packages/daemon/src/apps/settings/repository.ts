@@ -1,8 +1,8 @@
 // Connects a service to a branch on a Git host. Idunn reads that branch before anything is saved.
 import type { ChangeSettingsRequest } from '@idunn/client';
-import { type Binding, boundSecrets, parseBinding, parseOrigin, withSetting } from '@idunn/config';
+import { type Binding, boundSecrets, parseBinding, parseOrigin } from '@idunn/config';
+import { tomlOf, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { tomlOf } from '../domains/edit.ts';
 import { accessOf, inForm } from '../new-service/access.ts';
 import { branchName } from './notes.ts';
 import { fleetWith, type SettingsDeps } from './save.ts';

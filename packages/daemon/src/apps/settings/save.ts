@@ -2,11 +2,11 @@
 import type { Requester } from '@idunn/authority';
 import type { SettingsChange } from '@idunn/client';
 import { type BindingDocument, type Fleet, pinnedRef, withServerLogins } from '@idunn/config';
+import { tomlOf } from '@idunn/config/toml';
 import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiReply } from '../../access/api/serve.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { applyEdit, type SavedBinding } from '../domains/apply.ts';
-import { tomlOf } from '../domains/edit.ts';
 import { type DomainDeps, readLive } from '../domains/list.ts';
 
 export type SettingsDeps = DomainDeps & { readonly drivers: Drivers };

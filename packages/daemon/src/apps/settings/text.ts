@@ -1,7 +1,7 @@
 // Turns a form of the page into lines of the binding. A key whose value stays keeps its spelling. Pure.
 import type { ChangeSettingsRequest } from '@idunn/client';
-import { type Binding, type BindingDocument, parseBinding, withoutTable, withSetting } from '@idunn/config';
-import { tomlOf } from '../domains/edit.ts';
+import { type Binding, type BindingDocument, parseBinding } from '@idunn/config';
+import { tomlOf, withoutTable, withSetting } from '@idunn/config/toml';
 import { changedText, HUNG_AFTER_MS } from '../project-binding/text.ts';
 import { settingOf } from '../variables/settings.ts';
 import { changedKeys } from './save.ts';

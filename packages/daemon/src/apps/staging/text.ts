@@ -1,5 +1,5 @@
+import { tomlOf } from '@idunn/config/toml';
 import { keyOf } from '@idunn/init';
-import { tomlOf } from '../domains/edit.ts';
 
 type Entry = readonly [key: string, value: unknown];
 

@@ -1,9 +1,11 @@
 import { type BindingDocument, boundPostgres } from '@idunn/config';
+import { withLineReplaced, withoutCommentLines } from '@idunn/config/toml';
 import type { DaemonContext } from '../../core/context.ts';
 import { recordedState } from '../removal/records.ts';
 
-/** The line as `idunn init` writes it, and its comment. */
-const SERVER = /^(?:# Idunn's own URL.*\n)?postgres = \{ secret = "postgres" \}$/m;
+/** The server's line as `idunn init` writes it, and the start of the comment above it. */
+const SERVER = 'postgres = { secret = "postgres" }';
+const SERVER_COMMENT = "# Idunn's own URL";
 const OWN =
   '# You manage the database, so Idunn runs no release command and takes no backup of it.\nown_database = true';
 
@@ -22,5 +24,6 @@ export async function withOwnDatabase(
     secret.storedFor !== binding.target ||
     (await secrets.list(binding.target)).some(({ name }) => name === secret.name);
   const wasUsed = (await recordedState(store, binding.target))?.state.postgres !== undefined;
-  return hasServer || wasUsed || !SERVER.test(text) ? null : text.replace(SERVER, OWN);
+  if (hasServer || wasUsed) return null;
+  return withLineReplaced(withoutCommentLines(text, SERVER_COMMENT), 'state.postgres', SERVER, OWN);
 }

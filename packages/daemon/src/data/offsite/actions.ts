@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BackupTrial, Offsite, OffsiteInitRequest } from '@idunn/client';
 import { nextTime, type OffsiteSettings } from '@idunn/config';
+import { withTableValues } from '@idunn/config/toml';
 import { messageOf, type Outcome, ok, refusal, refused, replaceFile } from '@idunn/kernel';
 import { credentialsText, parseBucketUrl, parseCredentials } from '@idunn/replication/s3';
 import type { DaemonContext } from '../../core/context.ts';
 import { changeFleetFile } from '../../hosts/region/fleet-file.ts';
-import { withSection } from '../../hosts/region/section.ts';
 import { bucketSettings, metadataOf } from '../../hosts/region/settings.ts';
 import { encrypterFor } from './age.ts';
 import { digestOfStream, OffsiteBucket } from './bucket.ts';
@@ -129,7 +129,7 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
     ca_file: caFile,
     ...(request.recipients === undefined ? {} : { recipients }),
   };
-  const change = await changeFleetFile(context.fleet.directory, (text) => withSection(text, values, 'offsite'));
+  const change = await changeFleetFile(context.fleet.directory, (text) => withTableValues(text, 'offsite', values));
   if (!change.ok) return change;
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
     const kept = await replaceFile(own, credentialsText(credentials));

@@ -1,10 +1,10 @@
 // Reads an app's bindings from another fleet's backup, and fits them to this machine.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding, withSetting } from '@idunn/config';
+import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding } from '@idunn/config';
+import { tomlOf, withoutTopLevel, withSetting } from '@idunn/config/toml';
 import { dataDirectoryOf, freePort, isFreePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { tomlOf } from '../../apps/domains/edit.ts';
 import { movedToRoot } from '../../apps/variables/moved-root.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { MACHINE } from '../../hosts/machine.ts';
@@ -44,7 +44,7 @@ export interface FittedBindings {
   readonly changes: readonly string[];
 }
 
-/** Each keeps its ports and its data directory, unless something here has them. No other service is disturbed. */
+/** Each binding keeps its ports and its data directory, unless something on this machine has them. */
 export async function fitBindings(
   context: DaemonContext,
   arriving: readonly BindingDocument[],
@@ -54,7 +54,7 @@ export async function fitBindings(
   const changes: string[] = [];
   for (const { binding, document } of arriving) {
     const others = [...fleetOn(fleet, MACHINE).bindings.values(), ...bindings].map((one) => one.binding);
-    let text = binding.node === MACHINE ? document.text : document.text.replace(/^\s*node\s*=.*\n/m, '');
+    let text = binding.node === MACHINE ? document.text : withoutTopLevel(document.text, 'node');
     const root = await otherRoot(context, binding, others);
     if (root !== null) {
       text = withDataDirectory(text, binding, root);
@@ -101,7 +101,7 @@ async function portAfter(context: DaemonContext, port: number, taken: readonly n
   return taken.includes(next) ? portAfter(context, next, taken) : next;
 }
 
-/** `null` if the binding's own will do. Files in it are another service's, or older than the backup. */
+/** Finds a free data directory, or `null` if the binding's own is free. One that holds files is not free. */
 async function otherRoot(
   { fleet, machine }: DaemonContext,
   { target, state }: Binding,

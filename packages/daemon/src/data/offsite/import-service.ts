@@ -5,10 +5,10 @@ import { dirname, join, relative } from 'node:path';
 import { blankTarget, keyOf, type Requester } from '@idunn/authority';
 import type { ImportedService, ImportServiceRequest } from '@idunn/client';
 import { type Binding, type BindingDocument, parseFleet } from '@idunn/config';
+import { tableText } from '@idunn/config/toml';
 import { acmeDirectory } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type RecordValue, refusal, refused, replaceFile } from '@idunn/kernel';
 import { createSecretStore, type SecretStore } from '@idunn/system';
-import { tomlOf } from '../../apps/domains/edit.ts';
 import { grantBinding } from '../../apps/new-service/add.ts';
 import { type DaemonContext, RECORDS } from '../../core/context.ts';
 import { copySeenCommits } from '../../deploy/polling/poll-once.ts';
@@ -154,7 +154,7 @@ async function copyAuthority({ fleet }: DaemonContext, { route }: Binding, old: 
   const parsed = parseFleet(await readFile(file), file);
   if (!parsed.ok || parsed.value.fleet.acme === undefined) return parsed;
   await copyNamedFiles(fleet.directory, parsed.value.fleet.acme, old);
-  const lines = Object.entries(parsed.value.fleet.acme).map(([key, value]) => `${key} = ${tomlOf(value)}\n`);
-  const change = await changeFleetFile(fleet.directory, (text) => `${text}\n[acme]\n${lines.join('')}`);
+  const table = tableText('acme', parsed.value.fleet.acme);
+  const change = await changeFleetFile(fleet.directory, (text) => text + table);
   return change.ok ? change.value.write() : change;
 }

@@ -6,11 +6,10 @@ import {
   type ProjectServer,
   passwordVariableOf,
   serverContainer,
-  withSetting,
 } from '@idunn/config';
+import { tableText, tomlOf, withSetting } from '@idunn/config/toml';
 import { partNamed } from '@idunn/init';
 import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
-import { tomlOf } from '../../apps/domains/edit.ts';
 
 /** Outside a project, MariaDB has the version of the machine's package. */
 const MARIADB_VERSION = '11';
@@ -54,7 +53,7 @@ export function bindingWithServer(
   if (Object.hasOwn(environment, password)) return ok(text);
   text = withSetting(text, 'environment', password, tomlOf({ secret: password }));
   if (Object.hasOwn(binding.secret, password)) return ok(text);
-  return ok(`${text}\n[secret.${password}]\nstored = true\ngenerate = true\n`);
+  return ok(text + tableText(`secret.${password}`, { stored: true, generate: true }));
 }
 
 /** The lines to merge into a compose file, in which the service `app` uses the server. */

@@ -1,6 +1,7 @@
 // The settings that most often keep a first deployment from going live. Pure.
 import type { FirstDeploymentAnswer } from '@idunn/client';
-import { type Binding, type BindingDocument, withSetting } from '@idunn/config';
+import { type Binding, type BindingDocument } from '@idunn/config';
+import { withSetting } from '@idunn/config/toml';
 import { quoted, tomlOrEmpty, valueAt, withRecipe } from '@idunn/init';
 import { machineReach } from '../../access/page/machine-reach.ts';
 

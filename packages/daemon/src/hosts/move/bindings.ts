@@ -1,13 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import {
-  type BindingDocument,
-  type Fleet,
-  fleetWith,
-  parseBinding,
-  refusedFaults,
-  withSetting,
-  withTopLevel,
-} from '@idunn/config';
+import { type BindingDocument, type Fleet, fleetWith, parseBinding, refusedFaults } from '@idunn/config';
+import { withSetting, withTopLevel } from '@idunn/config/toml';
 import { type Outcome, ok } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';

@@ -1,5 +1,6 @@
 import { deleteRecords, type Requester, recordsOf, WHOLE_FLEET } from '@idunn/authority';
 import type { RegionCode, RegionDone, RegionEndFacts, RegionMoves, RegionRekeyed } from '@idunn/client';
+import { withoutTableAndComments } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type PlannedMove, REGION_RECORD_KINDS } from '@idunn/region';
 import { forgetRegionKeys, noteLeft, readLeft } from '@idunn/replication/packages';
@@ -13,7 +14,6 @@ import type { MemberRequest, MembershipSlot, RegionDeps, RegionMembership } from
 import { type RegionNews, tell } from './news.ts';
 import { ownRelations } from './relations.ts';
 import { confirmFreeze } from './restrictions/confirm.ts';
-import { withoutSection } from './section.ts';
 import { LAST_COPY_MS } from './settings.ts';
 
 /**
@@ -162,7 +162,7 @@ async function leave(
   membership: RegionMembership,
 ): Promise<Outcome<unknown>> {
   const { store, fleet, directories } = context;
-  const change = await changeFleetFile(fleet.directory, withoutSection);
+  const change = await changeFleetFile(fleet.directory, (text) => withoutTableAndComments(text, 'region'));
   if (!change.ok) return change;
   const left = await membership.region.leave(membership.settings.machine);
   if (!left.ok) return left;

@@ -1,7 +1,7 @@
 // Takes one member's certificate authorities to another: that of `[acme]`, and the private one of the bucket.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withSetting } from '@idunn/config';
+import { withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused, replaceFile, Turns } from '@idunn/kernel';
 import type { CarriedAcme } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../core/context.ts';

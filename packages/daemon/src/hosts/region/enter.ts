@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import type { RegionJoined, RegionRequest } from '@idunn/client';
 import { addressOf, type RegionSettings, regionAddress, regionSettings } from '@idunn/config';
+import { withTableValues } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { foundRegion, joinRegion } from '@idunn/region';
 import { ec2Identity, instanceOf } from '@idunn/replication/machine-end';
@@ -30,7 +31,6 @@ import { acmeSettings, adoptAcme, readCaFile, writeCaFile } from './authorities.
 import { codeOf, type Invitation, readCode } from './code.ts';
 import { changeFleetFile } from './fleet-file.ts';
 import { awsOf, confirmedApplicant } from './identity.ts';
-import { withSection } from './section.ts';
 import { bucketSettings } from './settings.ts';
 
 type Entering = Extract<RegionRequest, { action: 'init' | 'join' }>;
@@ -68,7 +68,7 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const caFile = takesCa ? await writeCaFile(context, 'bucket', bucketCa) : ok(request.caFile);
   if (!caFile.ok) return caFile;
   const change = await changeFleetFile(context.fleet.directory, (text) =>
-    withSection(text, {
+    withTableValues(text, 'region', {
       name,
       machine: machine.value,
       bucket: url,

@@ -1,5 +1,7 @@
 // Decides which bindings change, and how, when a service enters the region.
-import { type Binding, type BindingDocument, withSetting } from '@idunn/config';
+
+import { type Binding, type BindingDocument } from '@idunn/config';
+import { withSetting } from '@idunn/config/toml';
 
 interface Relations {
   readonly dependencies: readonly { readonly provider: string | null }[];

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
+import { tomlOrEmpty } from '@idunn/config/toml';
 import { decodeJson } from '@idunn/kernel';
 import { z } from 'zod';
 import { FOR_DEVELOPMENT, FOR_OTHERS } from '../../declared/files.ts';
 import { usedDockerfile } from '../../declared/index.ts';
 import { type Facts, firstTracked, isTracked, type SourceText, textOf } from '../../facts.ts';
-import { tomlOrEmpty } from '../../write/sections.ts';
 
 const FILES = ['/production', '/prod', '-production', '-prod', '', '/base', '/common', '/main', '/requirements'].map(
   (name) => `requirements${name}.txt`,

@@ -1,13 +1,14 @@
 // A TOML file as a list of tables, which gives the same text back. Edits therefore keep a person's lines and comments.
 import { parse } from 'smol-toml';
-import { type AST, parseTOML } from 'toml-eslint-parser';
-import { inline, keyOf } from './toml.ts';
+import type { AST } from 'toml-eslint-parser';
+import { inline, keyOf } from './format.ts';
+import { isTopLevel, keysOf, syntaxOf, wholeLines } from './syntax.ts';
 
 export interface TomlEntry {
   readonly key: string;
-  /** The comments and blank lines above it. */
+  /** The comments and blank lines above the key. */
   readonly lead: string;
-  /** Its own lines. */
+  /** The lines of the key and its value. */
   readonly text: string;
   readonly value: unknown;
 }
@@ -30,20 +31,20 @@ export function sectionsOf(given: string): readonly TomlSection[] {
   const text = given.replace(/\n?$/, '\n');
   const document = parse(text, { integersAsBigInt: 'asNeeded' });
   let cut = 0;
-  const take = ([from, to]: AST.Range): readonly [lead: string, lines: string] => {
-    const [before, begin] = [cut, text.lastIndexOf('\n', from) + 1];
-    cut = text.indexOf('\n', to) + 1;
+  const take = (range: AST.Range): readonly [lead: string, lines: string] => {
+    const before = cut;
+    const [begin, end] = wholeLines(text, range);
+    cut = end;
     return [text.slice(before, begin), text.slice(begin, cut)];
   };
   const entryOf = (table: readonly (string | number)[], pair: AST.TOMLKeyValue): TomlEntry => {
-    const keys = pair.key.keys.map((key) => (key.type === 'TOMLBare' ? key.name : key.value));
+    const keys = keysOf(pair);
     const [lead, lines] = take(pair.range);
     return { key: keys.join('.'), lead, text: lines, value: valueAt(document, [...table, ...keys]) };
   };
-  const nodes = parseTOML(text, { tomlVersion: '1.1' }).body[0].body;
-  const top = nodes.filter((node) => node.type === 'TOMLKeyValue').map((pair) => entryOf([], pair));
-  const tables = nodes.flatMap((node) => {
-    if (node.type !== 'TOMLTable') return [];
+  const syntax = syntaxOf(text);
+  const top = syntax.pairs.filter(isTopLevel).map(({ node }) => entryOf([], node));
+  const tables = syntax.tables.map((node) => {
     const path = node.resolvedKey;
     const parts = path.map((part, at) => {
       if (typeof part === 'string') return `.${part}`;
@@ -57,7 +58,7 @@ export function sectionsOf(given: string): readonly TomlSection[] {
   return [{ name: '', lead: '', header: '', entries: top }, ...tables, end];
 }
 
-/** Empty if the text is not TOML. */
+/** Parses the text. The result is empty if the text is not TOML. */
 export function tomlOrEmpty(text: string): Readonly<Record<string, unknown>> {
   try {
     return parse(text, { integersAsBigInt: 'asNeeded' });
@@ -94,6 +95,7 @@ export const valueIn = (sections: Sections, section: string, key: string): unkno
 
 export const namesDefaults = (sections: Sections): boolean => valueIn(sections, '', 'defaults') !== undefined;
 
+/** Rewrites a key's lines, or removes them if `value` is `null`. A `reason` replaces the comments above the key. */
 export function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
   const section = sections.find((one) => one.name === name);
   if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);
@@ -118,3 +120,7 @@ export function withTable(sections: Sections, name: string, values: object, reas
   const section = { name, lead: `\n${reason}`, header: id === undefined ? `[${table}]\n` : `[[${table}]]\n`, entries };
   return withSection(sections, section, (one) => one.startsWith(`${table}#`));
 }
+
+/** Removes what matches from the comments above each table, and at the end of the file. */
+export const withoutComment = (sections: Sections, pattern: RegExp): Sections =>
+  sections.map((one) => ({ ...one, lead: one.lead.replace(pattern, '').replace(/^\n$/, one.header && '\n') }));

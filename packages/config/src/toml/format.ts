@@ -1,0 +1,27 @@
+// Writes keys and values in TOML.
+
+/** Quotes a string. A string of JSON is one of TOML too, once DEL is escaped. */
+export const quoted = (text: string): string => JSON.stringify(text).replaceAll('\u007f', '\\u007f');
+
+/** Formats a key, unquoted if TOML allows that. */
+export const keyOf = (name: string): string => (/^[A-Za-z0-9_-]+$/.test(name) ? name : quoted(name));
+
+/** Formats a value on one line. */
+export const inline = (value: unknown): string => formatted(value, keyOf);
+
+/** Formats a value on one line, in the daemon's spelling: it also quotes a key that has a hyphen. */
+export const tomlOf = (value: unknown): string =>
+  formatted(value, (name) => (/^\w+$/.test(name) ? name : quoted(name)));
+
+function formatted(value: unknown, formatKey: (name: string) => string): string {
+  if (Array.isArray(value)) return `[${value.map((one) => formatted(one, formatKey)).join(', ')}]`;
+  if (typeof value !== 'object' || value === null) return typeof value === 'string' ? quoted(value) : String(value);
+  const pairs = Object.entries(value).map(([key, one]) => `${formatKey(key)} = ${formatted(one, formatKey)}`);
+  return `{ ${pairs.join(', ')} }`;
+}
+
+/** Formats a table to append to a file, with a blank line above its header. */
+export function tableText(name: string, values: object): string {
+  const lines = Object.entries(values).map(([key, value]) => `${keyOf(key)} = ${tomlOf(value)}\n`);
+  return `\n[${name}]\n${lines.join('')}`;
+}

@@ -1,0 +1,22 @@
+// The editor of TOML files. An edit changes only the lines that it names, so a person's layout and comments stay.
+export { inline, keyOf, quoted, tableText, tomlOf } from './format.ts';
+export { withoutTable, withSetting, withTopLevel } from './keys.ts';
+export { withLineReplaced, withLiteral, withoutCommentLines, withoutTopLevel } from './lines.ts';
+export {
+  entryFor,
+  isTable,
+  namesDefaults,
+  sectionsOf,
+  type TomlEntry,
+  type TomlSection,
+  textOfSections,
+  tomlOrEmpty,
+  valueAt,
+  valueIn,
+  withItem,
+  withKey,
+  withoutComment,
+  withSection,
+  withTable,
+} from './sections.ts';
+export { withoutTableAndComments, withTableValues } from './tables.ts';

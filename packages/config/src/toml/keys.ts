@@ -1,0 +1,78 @@
+// Sets and removes keys, whether the text has them under a header, as dotted keys or in an inline table.
+// The text must be valid TOML with Unix line endings. Names must be bare keys, and values are written in TOML.
+import type { AST } from 'toml-eslint-parser';
+import type { Path } from '../document/path.ts';
+import { isTopLevel, pairNamed, splice, syntaxOf } from './syntax.ts';
+
+/** Sets a key of a top-level table, or removes it if `value` is `null`. */
+export function withSetting(text: string, section: string, name: string, value: string | null): string {
+  const { pairs, tables, commas } = syntaxOf(text);
+  const isOwn = ([table, key]: Path): boolean => table === section && key === name;
+  const own = pairs.find(({ path }) => isOwn(path));
+  if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, value);
+  const header = tables.find(({ resolvedKey }) => isOwn(resolvedKey));
+  // A value may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
+  // parse again.
+  if (own !== undefined) return withSetting(withoutPair(text, own.node, commas), section, name, value);
+  if (header !== undefined) return withSetting(withoutLine(text, header.range), section, name, value);
+  if (value === null) return text;
+
+  const line = `${name} = ${value}`;
+  const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === section);
+  if (table !== undefined) return afterLine(text, table.range[1], line);
+  const last = pairs.findLast(({ node, path }) => path[0] === section && node.parent.type === 'TOMLTopLevelTable');
+  if (last === undefined) return `${text.replace(/\n?$/, '\n')}\n[${section}]\n${line}\n`;
+  const inline = last.node.value;
+  if (last.path.length > 1 || inline.type !== 'TOMLInlineTable') {
+    return afterLine(text, last.node.range[1], `${section}.${line}`);
+  }
+  const at = inline.body.at(-1)?.range[1] ?? inline.range[0] + 1;
+  return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
+}
+
+/** Removes a top-level table with all that is in it. Comments stay. */
+export function withoutTable(text: string, section: string): string {
+  const { pairs, tables } = syntaxOf(text);
+  const pair = pairs.find(({ path }) => path[0] === section);
+  const node = pair?.node ?? tables.findLast(({ resolvedKey }) => resolvedKey[0] === section);
+  return node === undefined ? text.replace(/\n+$/, '\n') : withoutTable(withoutLine(text, node.range), section);
+}
+
+/** Sets a key that belongs to no table. The text must have such a key already, as `schema`. */
+export function withTopLevel(text: string, name: string, value: string): string {
+  const pairs = syntaxOf(text).pairs.filter(isTopLevel);
+  const own = pairs.find(({ path }) => path.join('.') === name);
+  if (own !== undefined) return splice(text, own.node.value.range, value);
+  return afterLine(text, pairs.at(-1)?.node.range[1] ?? 0, `${name} = ${value}`);
+}
+
+/** Sets a key of a top-level table. A new key goes after the key `sibling`, and is not added without that one. */
+export function withSettingAfter(text: string, section: string, sibling: string, name: string, value: string): string {
+  const [own, before] = [name, sibling].map((key) => pairNamed(text, `${section}.${key}`));
+  if (own !== undefined) return splice(text, own.value.range, value);
+  if (before === undefined) return text;
+  const { parent, range, key } = before;
+  const line = `${key.keys.length > 1 ? `${section}.` : ''}${name} = ${value}`;
+  if (parent.type !== 'TOMLInlineTable') return afterLine(text, range[1], line);
+  return splice(text, [range[1], range[1]], `, ${line}`);
+}
+
+function withoutPair(text: string, { range, parent }: AST.TOMLKeyValue, commas: readonly AST.Token[]): string {
+  if (parent.type !== 'TOMLInlineTable') return withoutLine(text, range);
+  const comma = commas.find(({ range: [at] }) => at >= range[1] && at < parent.range[1]);
+  const before = comma ?? commas.findLast(({ range: [at] }) => at > parent.range[0] && at < range[0]);
+  const cuts = before === undefined ? [range] : [range, before.range].toSorted((a, b) => b[0] - a[0]);
+  return cuts.reduce((rest, cut) => splice(rest, cut, ''), text);
+}
+
+/** Removes a key or a header with its line. A comment at the end of the line stays. */
+function withoutLine(text: string, [from, to]: AST.Range): string {
+  const [spaces = '', end] = /^[ \t]*(\n|$)?/.exec(text.slice(to)) ?? [];
+  const isBare = end !== undefined || to + spaces.length === text.length;
+  return splice(text, [isBare ? text.slice(0, from).lastIndexOf('\n') + 1 : from, to + spaces.length], '');
+}
+
+function afterLine(text: string, at: number, line: string): string {
+  const end = text.indexOf('\n', at);
+  return end === -1 ? `${text}\n${line}\n` : splice(text, [end, end], `\n${line}`);
+}
