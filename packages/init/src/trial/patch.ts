@@ -3,7 +3,6 @@
 import {
   namesDefaults,
   sectionsOf,
-  type TomlSection,
   textOfSections,
   valueIn,
   withItem,
@@ -23,8 +22,6 @@ import type { TrialAttempt, TrialEdit } from './model.ts';
 export interface TrialCorrection extends TrialAttempt {
   readonly what: string;
 }
-
-type Sections = readonly TomlSection[];
 
 const reasonFor = ({ what }: TrialCorrection): string => `${comment(`Seen in a trial: ${what}.`)}\n`;
 const editsOf = (corrections: readonly TrialCorrection[]): readonly (readonly [TrialEdit, string])[] =>
