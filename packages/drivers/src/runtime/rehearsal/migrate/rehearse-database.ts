@@ -3,19 +3,13 @@ import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { type Plan, type RehearsalContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import {
-  bounded,
-  emptiedSince,
-  orWithoutOverlays,
-  type ServerStorePort,
-  type TrialCopy,
-  warnOfEmptied,
-} from '@idunn/stores';
+import { bounded, emptiedSince, type ServerStorePort, type TrialCopy, warnOfEmptied } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
+import { NEEDS_MORE_ROWS, runOnCopy, type SequenceAttempt, type WorkOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf, onCopyOfFiles } from './files-copy.ts';
 import { migrateCopy } from './migrate-copy.ts';
-import { NO_SERVER, type TrialServer, watchSharedFiles } from './rehearse-sharing.ts';
+import { type FilesCompared, NO_SERVER, type TrialServer, watchSharedFiles } from './rehearse-sharing.ts';
 import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
 import { checkDatabases } from './stores.ts';
 import { programStepsOf } from './tasks.ts';
@@ -24,7 +18,7 @@ import { programStepsOf } from './tasks.ts';
 const BACKUP = { fixedMs: 500, bytesPerMs: 40_000 } as const;
 
 /** One try of a change, on one copy of the database and of the files. */
-interface Trial {
+interface DatabaseRun extends Pick<SequenceAttempt, 'hasLarger'> {
   readonly deps: MigrationDeps;
   readonly id: string;
   readonly change: StateChange;
@@ -44,61 +38,83 @@ export function rehearseDatabase(
   change: StateChange,
   signal: AbortSignal,
 ): Promise<Outcome<MigrationRehearsal>> {
-  const { backup } = deps;
   const state = stateOf(change.plan);
+  const rehearsal = rehearsalOf(change.plan);
   const spent = { programMs: 0 };
-  const copies = { state, rehearsal: rehearsalOf(change.plan) };
-  return orWithoutOverlays(signal, async (overlayUse) => {
-    const attempt = async (database: TrialServer, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> => {
-      const id = `rehearsal-${randomUUID()}`;
-      try {
-        // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
-        await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
-        const beganMs = deps.clock.monotonicMs();
-        const sinceMs = (): number => Math.round(deps.clock.monotonicMs() - beganMs);
-        return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) =>
-          tryChange({ deps, id, change: owned, database, files, filesMs: sinceMs(), signal, spent }, hasLarger),
-        );
-      } finally {
-        for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
-      }
-    };
-    // Only a server has a larger copy to ask for.
-    return (
-      server?.onTrialCopy(copies, signal, attempt) ??
-      (attempt(NO_SERVER, false) as Promise<Outcome<MigrationRehearsal>>)
-    );
+  return runOnCopy<DatabaseRun, WatchedMigration, MigrationRehearsal>(signal, {
+    server: server && { store: server, state, rehearsal },
+    copy: (attempt, work) => withCopyOfFiles({ deps, change, signal, spent }, attempt, work),
+    migrate: watchAndMigrate,
+    start: startAndCompare,
   });
 }
 
-/** Answers `null` as soon as the result is seen to depend on the rows, if a larger copy can be had. */
-async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<MigrationRehearsal | null>> {
-  const { change, database, files, signal } = trial;
-  const compareFiles = await watchSharedFiles(trial);
-  if (!compareFiles.ok) return compareFiles;
-  const migrated = await migrate(trial);
-  if (!migrated.ok) return migrated;
-  const { migrationMs, changesDatabase, changesFiles, emptied } = migrated.value;
-  if (changesDatabase && hasLarger) return ok(null);
+/** Adds a copy of the files to the attempt's copy of the database, and removes it after `work`. */
+async function withCopyOfFiles<T>(
+  common: Pick<DatabaseRun, 'deps' | 'change' | 'signal' | 'spent'>,
+  { overlayUse, database, hasLarger }: SequenceAttempt,
+  work: WorkOnCopy<DatabaseRun, T>,
+): Promise<Outcome<T>> {
+  const { deps, change, signal } = common;
+  const { backup, clock } = deps;
+  const id = `rehearsal-${randomUUID()}`;
+  try {
+    // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
+    await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
+    const beganMs = clock.monotonicMs();
+    return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) => {
+      const filesMs = Math.round(clock.monotonicMs() - beganMs);
+      return work({ ...common, id, change: owned, database: database ?? NO_SERVER, hasLarger, files, filesMs });
+    });
+  } finally {
+    for (const name of [id, `${id}-files`]) await backup.scratch.end(name);
+  }
+}
 
-  const endStart = await watchStart(trial);
-  const started = await start(trial, change);
+interface WatchedMigration extends Migrated {
+  /** Tells what has happened to the shared files since before the migration. */
+  readonly compareFiles: () => Promise<FilesCompared>;
+}
+
+async function watchAndMigrate(run: DatabaseRun): Promise<Outcome<WatchedMigration>> {
+  const compareFiles = await watchSharedFiles(run);
+  if (!compareFiles.ok) return compareFiles;
+  const migrated = await migrate(run);
+  return migrated.ok ? ok({ ...migrated.value, compareFiles: compareFiles.value }) : migrated;
+}
+
+/**
+ * Starts the new build, and compares the copy with what it was before. If the server has a larger copy, this asks for
+ * it as soon as the result is seen to depend on the rows.
+ */
+async function startAndCompare(
+  run: DatabaseRun,
+  migrated: WatchedMigration,
+): Promise<Outcome<MigrationRehearsal | null>> {
+  const { change, database, hasLarger, files, signal } = run;
+  const { migrationMs, changesDatabase, changesFiles, emptied, compareFiles } = migrated;
+  if (changesDatabase && hasLarger) return NEEDS_MORE_ROWS;
+
+  const endStart = await watchStart(run);
+  const started = await start(run, change);
   if (!started.ok) return started;
   const hasMigrated = await endStart();
   const { changes: ofServer, breaksOld: inServer, breaksSinceFirst } = await database.compare();
   const isChanged = ofServer.length > 0 || hasMigrated;
-  if (isChanged && hasLarger) return ok(null);
+  if (isChanged && hasLarger) return NEEDS_MORE_ROWS;
 
-  const { unshared, ...shared } = await compareFiles.value();
+  const { unshared, ...shared } = await compareFiles();
   const known = [...inServer, ...shared.breaks];
   const changesState = changesDatabase || changesFiles || isChanged || shared.isChanged;
-  const breaksOld = changesState && known.length === 0 && unshared === null ? await tryIncumbent(trial) : known;
+  const breaksOld = changesState && known.length === 0 && unshared === null ? await tryIncumbent(run) : known;
   signal.throwIfAborted();
+
   const state = stateOf(change.plan);
   const { mayOverlap, backsUpEveryRelease } = traitsOf(state);
   const stopsService = breaksOld.length > 0 || unshared !== null || !mayOverlap || change.from !== state.schema;
   const busy = ofServer.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
   if (busy !== null) return refused(busy);
+
   const isBackedUp = changesState || backsUpEveryRelease;
   const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
   const ofChange = changesState
@@ -109,10 +125,10 @@ async function tryChange(trial: Trial, hasLarger: boolean): Promise<Outcome<Migr
   const breaksNew = await breaksSinceFirst(change.release);
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
-    programMs: trial.spent.programMs,
+    programMs: run.spent.programMs,
     database: {
       copiedBytes: database === NO_SERVER ? files.bytes : database.copiedBytes,
-      copyMs: database === NO_SERVER ? trial.filesMs : database.copyMs,
+      copyMs: database === NO_SERVER ? run.filesMs : database.copyMs,
       leftOut: bounded(database.leftOut),
       migrationMs,
       changesState,
@@ -133,7 +149,7 @@ interface Migrated {
   readonly emptied: readonly string[];
 }
 
-async function migrate({ deps, id, change, database, files, signal, spent }: Trial): Promise<Outcome<Migrated>> {
+async function migrate({ deps, id, change, database, files, signal, spent }: DatabaseRun): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0)
     return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false, emptied: [] });
   const wasActive = await database.watch('writes-or-reads-left-out');
@@ -168,14 +184,14 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Tri
  * reads its large tables, and a migration tool records its work in a small one. The returned function also ends the
  * program's sessions.
  */
-async function watchStart({ change, database }: Trial): Promise<() => Promise<boolean>> {
+async function watchStart({ change, database }: DatabaseRun): Promise<() => Promise<boolean>> {
   const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};
   if (migrations[everyRelease]?.run) return () => database.endSessions().then(() => false);
   return database.watch('writes');
 }
 
 async function start(
-  { deps, id, database, files, signal, spent }: Trial,
+  { deps, id, database, files, signal, spent }: DatabaseRun,
   { plan, release }: Pick<StateChange, 'plan' | 'release'>,
 ): Promise<Outcome<StartOnCopy>> {
   const { target, launch, health } = plan;
@@ -187,15 +203,15 @@ async function start(
 }
 
 /** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */
-async function tryIncumbent(trial: Trial): Promise<readonly string[]> {
-  const { plan, incumbent } = trial.change;
+async function tryIncumbent(run: DatabaseRun): Promise<readonly string[]> {
+  const { plan, incumbent } = run.change;
   if (
     incumbent === undefined ||
     !traitsOf(incumbent.plan.state).comparesEveryRelease ||
     !traitsOf(plan.state).mayOverlap
   )
     return [];
-  const started = await start(trial, incumbent);
+  const started = await start(run, incumbent);
   if (started.ok) return [];
   const because = started.refusal.reason.replace(/^The rehearsal of \S+ failed: |\.$/g, '');
   return [`the old build does not start on the migrated copy: ${because}`];

@@ -23,7 +23,7 @@ export const NO_SERVER: TrialServer = {
   compare: async () => ({ changes: [], breaksOld: [], breaksSinceFirst: async () => [] }),
 };
 
-interface SharedTrial {
+interface SharedRun {
   readonly deps: MigrationDeps;
   readonly id: string;
   readonly change: StateChange;
@@ -31,14 +31,14 @@ interface SharedTrial {
   readonly signal: AbortSignal;
 }
 
-type FilesCompared = SharingFindings & { readonly isChanged: boolean };
+export type FilesCompared = SharingFindings & { readonly isChanged: boolean };
 
 /**
  * Call it before any program has run on the copy. The returned function says what the migration and the new build's
  * start did to files that two builds may share. Any write counts, because a program may migrate as it starts.
  */
-export async function watchSharedFiles(trial: SharedTrial): Promise<Outcome<() => Promise<FilesCompared>>> {
-  const { deps, id, change, files, signal } = trial;
+export async function watchSharedFiles(run: SharedRun): Promise<Outcome<() => Promise<FilesCompared>>> {
+  const { deps, id, change, files, signal } = run;
   const state = stateOf(change.plan);
   if (!traitsOf(state).sharesFiles)
     return ok(async () => ({ changes: [], breaks: [], unshared: null, isChanged: false }));

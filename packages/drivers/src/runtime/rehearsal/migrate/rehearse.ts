@@ -10,7 +10,6 @@ import {
   backUpFor,
   emptiedSince,
   inspectRoot,
-  orWithoutOverlays,
   prepareFor,
   serverFor,
   type TrialCopy,
@@ -18,9 +17,10 @@ import {
   whyImmovable,
 } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
+import { runOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
 import { onCopyOfFiles } from './files-copy.ts';
-import { type CopyRun, migrateCopy } from './migrate-copy.ts';
+import { type CopyMigrated, type CopyRun, migrateCopy } from './migrate-copy.ts';
 import { rehearseDatabase } from './rehearse-database.ts';
 import { NO_START, startOnCopy } from './start-on-copy.ts';
 import { databaseUndoOf, withFiles } from './undo.ts';
@@ -65,6 +65,14 @@ export async function rehearseChange(
 
 type TriedBackup = Outcome<{ readonly manifest: BackupManifest; readonly tookMs: number }>;
 
+/** A change that is tried on one copy of the files. */
+interface FilesRun extends Omit<CopyRun, 'wasSound'> {
+  readonly copy: TrialCopy;
+  /** Takes the rehearsal's backup at the first call, and returns the same one at each later call. */
+  readonly backUp: () => Promise<TriedBackup>;
+}
+
+/** Rehearses the change of a state that has only files and SQLite, and one writer at a time. */
 async function rehearseFiles(
   deps: MigrationDeps,
   change: StateChange,
@@ -73,7 +81,8 @@ async function rehearseFiles(
 ): Promise<Outcome<MigrationRehearsal>> {
   const { backup, clock } = deps;
   const { plan, from } = change;
-  const [state, id] = [stateOf(plan), `rehearsal-${randomUUID()}`];
+  const state = stateOf(plan);
+  const id = `rehearsal-${randomUUID()}`;
   const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
   async function tryBackup(): Promise<TriedBackup> {
     const prepared = await prepareFor(backup, plan, preparedIn, signal);
@@ -95,13 +104,16 @@ async function rehearseFiles(
     // A skippable change needs the backup only once it has changed the copy.
     const first = change.isSkippable ? null : await backUp();
     if (first?.ok === false) return first;
-    const trial = { id, log: join(kept, 'migration.log'), backUp };
+    const log = join(kept, 'migration.log');
     const isFresh = change.migrations.length === 0;
-    return await orWithoutOverlays(signal, (overlayUse) =>
-      onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
-        tryOnCopy(deps, { ...trial, change: owned, copy }, signal),
-      ),
-    );
+    return await runOnCopy<FilesRun, CopyMigrated, MigrationRehearsal>(signal, {
+      copy: ({ overlayUse }, work) =>
+        onCopyOfFiles(deps, { id, change, overlayUse, isFresh }, signal, (copy, owned) =>
+          work({ id, log, backUp, change: owned, copy }),
+        ),
+      migrate: (run) => migrateFiles(deps, run, signal),
+      start: (run, migrated) => startOnFiles(deps, run, migrated, signal),
+    });
   } finally {
     for (const name of [id, `${id}-backup`, `${id}-files`]) await backup.scratch.end(name);
   }
@@ -124,15 +136,9 @@ async function withOutlook(
   return ok({ ...rehearsed, undo, expectedGapMs: rehearsed.expectedGapMs + prepareMs });
 }
 
-async function tryOnCopy(
-  deps: MigrationDeps,
-  run: Omit<CopyRun, 'wasSound'> & { readonly copy: TrialCopy; readonly backUp: () => Promise<TriedBackup> },
-  signal: AbortSignal,
-): Promise<Outcome<MigrationRehearsal>> {
-  const { id, change, copy, backUp } = run;
-  const { replay } = change;
-  const { target, launch, health, rehearsal } = change.plan;
-  const state = stateOf(change.plan);
+/** Migrates the copy. The backup tells whether the databases were sound before the migration. */
+async function migrateFiles(deps: MigrationDeps, run: FilesRun, signal: AbortSignal): Promise<Outcome<CopyMigrated>> {
+  const { change, copy, backUp } = run;
   const isSound = async (): Promise<Outcome<boolean>> => {
     const taken = await backUp();
     return taken.ok ? ok(taken.value.manifest.warnings === undefined) : taken;
@@ -141,13 +147,25 @@ async function tryOnCopy(
   const known = change.isSkippable && copy.warnings.length === 0 ? null : await isSound();
   if (known?.ok === false) return known;
   const check = known === null ? { wasSound: false, onChange: isSound } : { wasSound: known.value };
-  const migrated = await migrateCopy(deps, { ...run, ...check }, signal);
-  if (!migrated.ok) return migrated;
+  return migrateCopy(deps, { ...run, ...check }, signal);
+}
+
+/** Starts the new build on the migrated copy, and adds up the pause that the deployment will need. */
+async function startOnFiles(
+  deps: MigrationDeps,
+  { id, change, copy, backUp }: FilesRun,
+  migrated: CopyMigrated,
+  signal: AbortSignal,
+): Promise<Outcome<MigrationRehearsal>> {
+  const { replay } = change;
+  const { target, launch, health, rehearsal } = change.plan;
+  const state = stateOf(change.plan);
   const build = { requestId: id, target, release: change.release, launch, health, state, ...(replay && { replay }) };
   const started =
     rehearsal === null ? ok(NO_START) : await startOnCopy(deps, { ...build, rehearsal, migrated: copy }, signal);
   if (!started.ok) return started;
-  const { changedNothing, tookMs, rows } = migrated.value;
+
+  const { changedNothing, tookMs, rows } = migrated;
   const taken = changedNothing ? null : await backUp();
   if (taken?.ok === false) return taken;
   // A copy that warns may have had no rows to begin with.
@@ -157,7 +175,7 @@ async function tryOnCopy(
   return ok({
     ...replayed,
     expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),
-    programMs: migrated.value.programMs + programMs,
+    programMs: migrated.programMs + programMs,
     ...(taken === null ? { changedNothing: true } : { undo: withFiles(deps, state, taken.value.manifest) }),
     ...(warnings.length > 0 && { warnings }),
   });

@@ -17,6 +17,7 @@ import {
 } from '@idunn/stores';
 import { channelInGrants, inForeground, letPass, withOwnerFirst } from '@idunn/system';
 import { unlinkIfThere } from '@idunn/system/files';
+import { noMigration, runOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
 import type { MigrationTasks } from './tasks.ts';
 
@@ -87,11 +88,15 @@ async function tryBackup(
 ): Promise<Outcome<BackupFindings>> {
   const manifest = (await backupAt(request.file).catch(() => null))?.manifest;
   const about = { takenAt: manifest?.takenAt ?? null, revision: manifest?.revision ?? null };
-  const tried = await withLoadedBackup(deps, request, signal, async (loaded) => {
-    const rows = Object.values(loaded.counts.rows);
-    const counts = { tables: rows.length, rows: rows.reduce((sum, one) => sum + one, 0), files: loaded.counts.files };
-    const notes = [...loaded.notes, ...uncompared(loaded.manifest, loaded.counts)];
-    return ok({ ...about, counts, notes, ...(await judge(deps, request, loaded)) });
+  const tried = await runOnCopy<Loaded, null, BackupFindings>(signal, {
+    copy: (_attempt, work) => withLoadedBackup(deps, request, signal, work),
+    migrate: noMigration,
+    start: async (loaded) => {
+      const rows = Object.values(loaded.counts.rows);
+      const counts = { tables: rows.length, rows: rows.reduce((sum, one) => sum + one, 0), files: loaded.counts.files };
+      const notes = [...loaded.notes, ...uncompared(loaded.manifest, loaded.counts)];
+      return ok({ ...about, counts, notes, ...(await judge(deps, request, loaded)) });
+    },
   });
   return tried.ok ? tried : unloaded(request.file, about, tried.refusal);
 }
@@ -165,11 +170,15 @@ async function unlessInterrupted<T>(signal: AbortSignal, work: () => Promise<Out
   return outcome === null || signal.aborted ? failed('It was interrupted') : outcome;
 }
 
+/** Checks a loaded backup's data, and starts the app on it if that leaves the verdict open. */
 async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded: Loaded): Promise<Verdict> {
-  const { id, manifest, directory, counts, database, signal } = loaded;
   const plan = inLocalContainer(request.plan);
-  const { target, health, rehearsal } = plan;
-  const { release } = request;
+  return (await judgeData(deps, plan, loaded)) ?? judgeStart(deps, { ...request, plan }, loaded);
+}
+
+/** Returns the verdict on a backup that is incomplete or empty, and `null` for any other. */
+async function judgeData(deps: BackupTrialDeps, plan: Plan, loaded: Loaded): Promise<Verdict | null> {
+  const { id, manifest, directory, counts, signal } = loaded;
   const state = stateOf(plan);
   // A restore does the same, and so creates the stores that the backup lacks.
   const row = { epoch: manifest.epoch, stateSchema: manifest.stateSchema };
@@ -181,10 +190,6 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   const wrong = whyCountsDiffer(manifest, counts) ?? lacking ?? manifest.warnings?.find(isObstacle);
   if (wrong !== undefined) return { outcome: 'failed', reason: wrong };
   if (!written.ok) return { outcome: 'failed', reason: written.refusal.reason };
-  const unstarted = (because: string): Verdict => ({
-    outcome: 'loaded',
-    reason: `The app was not started. ${because}`,
-  });
   if (Object.keys(counts.rows).length === 0) {
     // The flaws then name what the app has written beside its stores.
     const flaws = manifest.flaws.filter((flaw) => !isSnapshotNote(flaw));
@@ -193,6 +198,20 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
     if (isBeside) return { outcome: 'failed', reason: `${holds} The app keeps its data outside the declared stores.` };
     if (counts.files === 0) return { outcome: 'loaded', reason: holds };
   }
+  return null;
+}
+
+const unstarted = (because: string): Verdict => ({ outcome: 'loaded', reason: `The app was not started. ${because}` });
+
+/** Starts the app on a loaded backup, unless it could reach something real from there. */
+async function judgeStart(
+  deps: BackupTrialDeps,
+  { plan, release }: BackupTrialRequest,
+  loaded: Loaded,
+): Promise<Verdict> {
+  const { id, manifest, directory, database, signal } = loaded;
+  const { target, health, rehearsal } = plan;
+  const state = stateOf(plan);
   if (release === undefined) return unstarted(`${target} has no release here that may run.`);
   if (rehearsal === null && plan.health.kind !== 'idunn') return unstarted('Idunn starts no server on a copy.');
   if (rehearsal === null) return unstarted('A program that embeds Idunn starts only with the live lease.');
@@ -202,6 +221,7 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
   }
   const reachable = await channelInGrants(plan.launch);
   if (reachable !== null) return unstarted(`On old data it could repeat its work through ${reachable}.`);
+
   const { network, ...offline } = rehearsal;
   await letPass(dirname(directory));
   const build = { requestId: id, target, release, launch: withOwnerFirst(plan.launch, state), health, state };

@@ -3,9 +3,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { workTimers } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
-import { type OverlayUse, onTrialCopy, orWithoutOverlays } from '@idunn/stores';
+import { type OverlayUse, onTrialCopy } from '@idunn/stores';
 import {
   chooseUser,
   createSandboxFinder,
@@ -24,6 +23,8 @@ import { closeOutput } from '../../process/output.ts';
 import { groupOf, type ProcessHost } from '../../process/start.ts';
 import { confinementBy, endTask, taskManager } from '../../process/tasks/runner.ts';
 import { removeScratch } from '../../process/writable/scratch.ts';
+import { noMigration, runOnCopy, type WorkOnCopy } from '../sequence.ts';
+import { type EmptyCopy, makeEmptyCopy } from '../try/empty-copy.ts';
 import { type TrialFacts, type TrialStartRequest, tryStart } from '../try/try-start.ts';
 import { keptToCopy } from './exposure.ts';
 import { strayWarning, withDatabaseHint } from './outside-stores.ts';
@@ -31,6 +32,7 @@ import { RehearsalDirectories, type RehearsalPaths, removePlace } from './place.
 import { notReplayed, whatIsReachable, withOutput } from './replay.ts';
 import { reportProbes } from './report-probes.ts';
 import { readResult } from './result.ts';
+import { runStaged } from './run-staged.ts';
 import { type StagedRehearsal, type Staging, stage } from './stage.ts';
 import { withAbsence } from './stand-ins.ts';
 
@@ -47,6 +49,14 @@ export interface RehearsalContext {
 
 type Named = Pick<RehearsalRequest, 'target'>;
 type Watched = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
+
+/** A copy of the state, with all that a start on it needs. */
+interface ReadyCopy extends Pick<Staging, 'place' | 'manager' | 'sandbox' | 'secrets' | 'copy'> {
+  /** The request, whose launch names the user that owns the copy. */
+  readonly request: Watched;
+  /** What the copy lacks. A caller that brings its own copy reports that itself. */
+  readonly warnings: readonly string[];
+}
 
 /** Runs programs on copies of their state, and cleans up afterwards. */
 export class Rehearsals {
@@ -66,14 +76,19 @@ export class Rehearsals {
     this.#places = new RehearsalDirectories(rehearsal.directory, context.options.roots.runtime, rehearsal.copies);
   }
 
+  /** Rehearses a start, on the request's migrated copy or else on a new one. */
   async run(asked: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
     const request = { ...asked, progress };
-    return orWithoutOverlays(signal, (use) =>
-      this.#inPlace(request, (place) => this.#onCopy(request, place, use, signal)),
-    );
+    return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
+      copy: ({ overlayUse }, work) =>
+        this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
+      migrate: noMigration,
+      start: async (copy) => withCopyWarnings(await this.#start(copy, signal), copy.warnings),
+    });
   }
 
+  /** Runs the start of `idunn try`. */
   async tryStart(request: TrialStartRequest, signal: AbortSignal): Promise<Outcome<TrialFacts>> {
     await this.sweep();
     const { options, machine, ports } = this.#context;
@@ -82,16 +97,23 @@ export class Rehearsals {
     if (!manager.ok) return manager;
     const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
     if (!sandbox.ok) return sandbox;
-    return orWithoutOverlays(signal, (use) =>
-      this.#inPlace(request.plan, async (place) => {
+    const shared = { options, machine, manager: manager.value, sandbox: sandbox.value };
+    const onEmptyCopy = <T>(overlayUse: OverlayUse, work: WorkOnCopy<EmptyCopy, T>): Promise<Outcome<T>> =>
+      this.#inPlace<T>(request.plan, async (place) => {
         const only = onlyPort(launch.endpoint);
         const port = only === undefined ? await ports().promise(place.id, launch.endpoint, []) : ok(only);
-        const means = { options, machine, place, manager: manager.value, sandbox: sandbox.value };
-        return port.ok ? tryStart(request, { ...means, port: port.value }, use, signal) : port;
-      }),
-    );
+        if (!port.ok) return port;
+        return work(await makeEmptyCopy(request, { ...shared, place, port: port.value }, overlayUse));
+      });
+    return runOnCopy<EmptyCopy, null, TrialFacts>(signal, {
+      copy: ({ overlayUse }, work) => onEmptyCopy(overlayUse, work),
+      // The explorer runs the migration inside the sandbox, where it can watch what the migration writes and calls.
+      migrate: noMigration,
+      start: (copy) => tryStart(request, copy, signal),
+    });
   }
 
+  /** Gives `work` new directories, and then ends its processes and removes them. A survivor fails the rehearsal. */
   async #inPlace<T>(request: Named, work: (place: RehearsalPaths) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
@@ -120,12 +142,14 @@ export class Rehearsals {
     return left;
   }
 
-  async #onCopy(
+  /** Checks that the program can be kept from the live state, and then runs `work` on a copy. */
+  async #onCopy<T>(
     request: Watched,
     place: RehearsalPaths,
     overlayUse: OverlayUse,
     signal: AbortSignal,
-  ): Promise<Outcome<RehearsalPass>> {
+    work: WorkOnCopy<ReadyCopy, T>,
+  ): Promise<Outcome<T>> {
     const { target, rehearsal } = request;
     const manager = await taskManager(request.launch, this.#context.options);
     if (!manager.ok) return manager;
@@ -142,33 +166,33 @@ export class Rehearsals {
     if (!secrets.ok) return secrets;
     const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
     if (!kept.ok) return kept;
-    const means = { manager: manager.value, sandbox: sandbox.ok ? sandbox.value : null, secrets: secrets.value };
+
     const launch = withOwnerFirst(request.launch, request.state);
-    const playOn = (copy: Staging['copy']) => this.#play({ ...request, launch }, place, { ...means, copy }, signal);
-    if (request.migrated !== undefined) return playOn(request.migrated);
+    const ready = {
+      request: { ...request, launch },
+      place,
+      manager: manager.value,
+      sandbox: sandbox.ok ? sandbox.value : null,
+      secrets: secrets.value,
+    };
+    if (request.migrated !== undefined) return work({ ...ready, copy: request.migrated, warnings: [] });
     const wanted = {
       target,
       launch,
       state: { ...request.state, root: request.copyOf ?? request.state.root },
       limitBytes: rehearsal.copyLimitBytes,
-      confinement: confinementBy(means.manager, sandbox),
+      confinement: confinementBy(manager.value, sandbox),
       overlayUse,
       runs: chooseUser(launch, request.state, []),
       directory: place.copies,
     };
     const context = { activation: place.id, timers: this.#context.options.timers, signal };
-    return onTrialCopy(wanted, context, async (copy): Promise<Outcome<RehearsalPass>> => {
-      const played = await playOn(copy);
-      if (!played.ok || copy.warnings.length === 0) return played;
-      const pass = played.value === 'passed' ? { warnings: [] } : played.value;
-      return ok({ ...pass, warnings: [...copy.warnings, ...pass.warnings] });
-    });
+    return onTrialCopy(wanted, context, (copy) => work({ ...ready, copy, warnings: copy.warnings }));
   }
 
-  async #play(
-    request: Watched,
-    place: RehearsalPaths,
-    { manager, sandbox, secrets, copy }: Pick<Staging, 'manager' | 'sandbox' | 'secrets' | 'copy'>,
+  /** Starts the program on the copy, and waits for the rehearser's verdict. */
+  async #start(
+    { request, place, manager, sandbox, secrets, copy }: ReadyCopy,
     signal: AbortSignal,
   ): Promise<Outcome<RehearsalPass>> {
     const { options, machine, ports } = this.#context;
@@ -195,17 +219,16 @@ export class Rehearsals {
       machine,
     });
     if (!staged.ok) return staged;
+
     const { companions, limits } = request.launch;
-    const overdue = new AbortController();
     // The last request may be followed by one more start.
     const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
     const extraMs = replayMs + longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
-    const cancel = workTimers(options.timers).after(request.rehearsal.timeoutMs + extraMs, () => overdue.abort());
+    const limitMs = request.rehearsal.timeoutMs + extraMs;
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
     const watched = { result: staged.value.result, secrets: place.files.keptSecrets };
     const endReports = reportProbes(watched, options.timers, request.progress);
-    const ended = await staged.value.run(AbortSignal.any([signal, overdue.signal])).finally(() => {
-      cancel();
+    const ended = await runStaged(staged.value, limitMs, options.timers, signal).finally(() => {
       endReports();
       this.logs.drop(place.log);
     });
@@ -274,6 +297,13 @@ export class Rehearsals {
     ports().forget(id);
     return null;
   }
+}
+
+/** Adds what the copy lacked to a pass. `onTrialCopy` adds it to a refusal. */
+function withCopyWarnings(started: Outcome<RehearsalPass>, warnings: readonly string[]): Outcome<RehearsalPass> {
+  if (!started.ok || warnings.length === 0) return started;
+  const pass = started.value === 'passed' ? { warnings: [] } : started.value;
+  return ok({ ...pass, warnings: [...warnings, ...pass.warnings] });
 }
 
 const WITHDRAWN = 'it was withdrawn';

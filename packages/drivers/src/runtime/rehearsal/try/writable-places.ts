@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { LaunchContract, StateContract } from '@idunn/config';
 import { DEFAULT_HOME } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import type { OverlaidCopy } from '@idunn/stores';
 import { giveTo, letPass } from '@idunn/system';
 import { isDirectory, makeDirectory } from '@idunn/system/files';
 import type { RunsAs } from '@idunn/system/user/setpriv';
@@ -21,14 +22,32 @@ interface PlacesOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContra
   readonly isOverlaid: boolean;
 }
 
+export interface WritablePlaces {
+  /** The directory that holds the empty stores. */
+  readonly state: string;
+  /** The path at which the program sees that directory. */
+  readonly root: string;
+  /** A `resolv.conf` that leads to the explorer's resolver. */
+  readonly resolver: string;
+  /** What the sandbox mounts: its own `/`, further paths with their sources, and the writable release. */
+  readonly sight: {
+    readonly root: string;
+    readonly binds: Readonly<Record<string, string>>;
+    readonly twin: OverlaidCopy;
+  };
+}
+
 /**
  * Makes all that a trial may write: empty stores, the sandbox's own `/`, and a twin of the release. An overlay keeps
  * the modes of sealed files, so its upper layer begins with every directory and with the app's own files.
  */
-export async function makeWritablePlaces(directory: string, order: PlacesOrder) {
+export async function makeWritablePlaces(directory: string, order: PlacesOrder): Promise<WritablePlaces> {
   const { stores, tree, runs, isOverlaid, writable } = order;
-  const at = (name: string): string => join(directory, name);
-  const [state, top, path, resolver] = [at('state'), at('top'), at('release'), at('resolv.conf')];
+  const state = join(directory, 'state');
+  const top = join(directory, 'top');
+  const path = join(directory, 'release');
+  const resolver = join(directory, 'resolv.conf');
+
   const inState = stores.map((store) => join(state, store.kind === 'files' ? store.path : dirname(store.path)));
   for (const made of [state, ...inState, path, join(top, DEFAULT_HOME)]) await makeDirectory(made);
   // `init` overlooks a cache there, so a trial must show that the app does without one, as in a read-only home.
@@ -36,6 +55,7 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder) 
   const root = realpathSync(isDirectory(order.root) ? order.root : state);
   await writeFile(resolver, 'nameserver 127.0.0.1\n');
   await chmod(resolver, 0o644);
+
   const store = basename(tree ?? '');
   const twin = join(path, store);
   if (tree !== null) await copyTree(tree, twin, isOverlaid ? COPIED_BYTES : Number.POSITIVE_INFINITY);
@@ -49,6 +69,7 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder) 
     await removeTree(join(twin, mount));
     await symlink(join(root, inRoot), join(twin, mount));
   }
+
   if (runs !== null) for (const given of [state, top, twin]) await giveTo(given, runs);
   for (const passed of [directory, dirname(directory), dirname(dirname(directory))]) await letPass(passed);
   const overlays = isOverlaid && tree !== null ? [{ store, masked: [] }] : [];
