@@ -195,7 +195,7 @@ export {
 } from './names/origin.ts';
 export { covers, type Purl, parsePurl } from './names/purl.ts';
 export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './names/reference.ts';
-export { foldedName, isWithin, unsafePath } from './names/tree-path.ts';
+export { foldedName, unsafePath } from './names/tree-path.ts';
 export { checkAdmission } from './plan/admit.ts';
 export { checkCapacity } from './plan/check-capacity.ts';
 export { checkEnd, checkPorts, withPortsFreed } from './plan/check-holding.ts';

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { digestBytes } from '@idunn/kernel';
+import { shortDigest } from '@idunn/kernel';
 
 const OTHERS_PASS = 0o001;
 
@@ -14,7 +14,7 @@ export async function closedDirectory(path: string): Promise<string | null> {
 
 /** Services of a root daemon run as other users, who cannot reach a fleet below /root. Their files go here then. */
 export const openDirectoryOf = async (fleet: string, isRoot: boolean): Promise<string | null> =>
-  isRoot && (await closedDirectory(fleet)) ? `/var/lib/idunn-${digestBytes(fleet).slice(-64, -56)}` : null;
+  isRoot && (await closedDirectory(fleet)) ? `/var/lib/idunn-${shortDigest(fleet)}` : null;
 
 /** The directory to pass to `stateRootOf`. */
 export const dataDirectoryOf = async (fleet: string, isRoot: boolean): Promise<string> =>

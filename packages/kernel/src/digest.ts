@@ -15,3 +15,6 @@ export function digestBytes(bytes: Uint8Array | string): Digest {
 
 /** SHA-256 over the RFC 8785 form of a JSON value. Throws `TypeError` for what JSON cannot carry. */
 export const digestJson = (value: unknown): Digest => digestBytes(canonicalJson(value));
+
+/** The first eight hex digits of a text's SHA-256. Existing directories and database users are named by them. */
+export const shortDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);

@@ -1,6 +1,6 @@
 import { type Claim, claim, type Figures } from '../proof.ts';
-import type { Result } from './operate.ts';
 import { isLost } from './pages.ts';
+import type { Result } from './result.ts';
 
 export interface ListedIncident {
   readonly code: string;

@@ -7,10 +7,11 @@ import { commit, workspaceAt } from '../real-apps/workspace.ts';
 import { type Answer, Browser } from './browser.ts';
 import { lossesOf } from './findings.ts';
 import { brokenPages } from './pages.ts';
+import type { Result } from './result.ts';
 import type { Release, Service } from './schedule.ts';
 import type { Slots } from './slots.ts';
 import { Traffic } from './traffic.ts';
-import { upAndWatch, type Verdict } from './up.ts';
+import { upAndWatch } from './up.ts';
 import type { Variables } from './workshop.ts';
 
 /** A service has had this many visits before its first release: a minute of them in the whole proof. */
@@ -25,16 +26,6 @@ export interface Server {
   /** `null` keeps the default. */
   readonly watchDuration: string | null;
   readonly note: (text: string) => void;
-}
-
-export interface Result extends Verdict {
-  readonly service: string;
-  readonly release: Release;
-  readonly begunAtMs: number;
-  /** What visitors got from this release on, until the next. */
-  readonly answers: readonly Answer[];
-  /** The pages that failed after the verdict. */
-  readonly broken: readonly string[];
 }
 
 export async function idunn(fleet: Fleet, ...words: readonly string[]): Promise<string> {

@@ -12,6 +12,7 @@ import {
 } from '@idunn/init';
 import { hasLocalServer } from '@idunn/install/postgres';
 import { exists, makeOwnDirectory, replaceFile, writeOnce } from '@idunn/install/system';
+import { messageOf } from '@idunn/kernel';
 import { checkFiles } from '../edge/check-files.ts';
 import type { Environment } from '../edge/environment.ts';
 import { printLines } from '../render/print.ts';
@@ -173,7 +174,7 @@ async function write(
   } catch (error) {
     return declined(
       'init-not-written',
-      error instanceof Error ? error.message : String(error),
+      messageOf(error),
       'Correct the permissions or free some space, remove what was written, and run idunn init again.',
     );
   }

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { pipeline, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type Answer, answered } from '@idunn/client';
@@ -21,15 +21,24 @@ export async function runOverSsh(
     input === 'terminal'
       ? spawn('ssh', ['-tt', '-o', 'LogLevel=ERROR', ...words], { stdio: ['inherit', 2, 'inherit'] })
       : spawn('ssh', words);
-  const exited = new Promise<number | null | Error>((resolve) => ssh.on('exit', resolve).on('error', resolve));
-  // The output shows why a program accepted no input.
-  if (ssh.stdin !== null) pipeline(input, ssh.stdin, () => undefined);
-  let err = '';
-  ssh.stderr?.setEncoding('utf8').on('data', (more: string) => (err = (err + more).slice(-CHATTER_LIMIT_BYTES)));
-  const [out, exitCode] = await Promise.all([ssh.stdout === null ? '' : text(ssh.stdout), exited]);
-  // A master connection that ssh left running may keep its standard error open.
-  await new Promise(setImmediate);
-  ssh.stderr?.destroy();
+  const { exitCode, out, err } = await endOfShell(ssh, input === 'terminal' ? [] : input);
   if (exitCode instanceof Error) return { ok: false, refusal: remoteRefusal('ssh-missing', exitCode.message) };
   return answered({ exitCode, out, err });
+}
+
+/** Feeds a shell its input, here or behind ssh, and waits for its exit. An `Error` means that it did not start. */
+export async function endOfShell(
+  child: ChildProcess,
+  input: Readable | readonly string[],
+): Promise<{ readonly exitCode: number | null | Error; readonly out: string; readonly err: string }> {
+  const exited = new Promise<number | null | Error>((resolve) => child.on('exit', resolve).on('error', resolve));
+  // The output shows why a program accepted no input.
+  if (child.stdin !== null) pipeline(input, child.stdin, () => undefined);
+  let err = '';
+  child.stderr?.setEncoding('utf8').on('data', (more: string) => (err = (err + more).slice(-CHATTER_LIMIT_BYTES)));
+  const [out, exitCode] = await Promise.all([child.stdout === null ? '' : text(child.stdout), exited]);
+  // A master connection that ssh left running may keep its standard error open.
+  await new Promise(setImmediate);
+  child.stderr?.destroy();
+  return { exitCode, out, err };
 }

@@ -4,6 +4,8 @@ import { DAY_MS, list, MEBIBYTE } from '../document/limits.ts';
 import { span } from '../document/span.ts';
 
 export const DEFAULT_HOLD_MS = 2_000;
+/** The longest hold that a router accepts in a contract. */
+export const LONGEST_CONTRACT_HOLD_MS = 60_000;
 export const DEFAULT_HOLD_REQUESTS = 1_024;
 
 const routeName = z
@@ -76,7 +78,7 @@ export const route = z.strictObject({
   access_log: z.boolean().optional(),
   compress: z.boolean().optional(),
   sleep_after: span('1s', '30d').optional(),
-  hold_ms: durationMs(60_000).default(DEFAULT_HOLD_MS),
+  hold_ms: durationMs(LONGEST_CONTRACT_HOLD_MS).default(DEFAULT_HOLD_MS),
   hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),
   hold_bytes: positive(1_024 * MEBIBYTE).default(16 * MEBIBYTE),
   limits: z

@@ -3,9 +3,6 @@ const PATH_LIMIT_BYTES = 2_048;
 /** The longest name that Linux file systems allow. */
 const NAME_LIMIT_BYTES = 255;
 
-export const isWithin = (path: string, top: string): boolean =>
-  path.startsWith(top) && (path.length === top.length || path[top.length] === '/');
-
 /** Why a path of a tree cannot be written below a stage; `null` when it can. */
 export function unsafePath(path: string): string | null {
   if (path.length === 0) return 'it is empty';

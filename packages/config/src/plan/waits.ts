@@ -1,5 +1,5 @@
 import type { BindingDocument } from '../binding/parse.ts';
-import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS } from '../binding/route.ts';
+import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS, LONGEST_CONTRACT_HOLD_MS } from '../binding/route.ts';
 import { DEFAULT_REHEARSAL_MS } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
 import { SLOW_START_HOLD_MS } from './route.ts';
@@ -58,9 +58,6 @@ export function holdMsFor({ route, deadlines }: Plan, measuredMs: number | null,
   const neededMs = measuredMs === null ? deadlines.stopMs + startMs : MARGIN * Math.ceil(measuredMs);
   return Math.min(Math.max(neededMs, LONG_HOLD_MS), longestHoldMs(route, explicit));
 }
-
-/** The most that a router accepts in a contract. */
-const LONGEST_CONTRACT_HOLD_MS = 60_000;
 
 /** A route of a region, with how long and how many requests may wait while its service changes machines. */
 export interface MovableRoute extends RouteContract {

@@ -1,3 +1,4 @@
+import { isWithin } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { fieldName, type Path } from '../document/path.ts';
@@ -39,16 +40,14 @@ function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: Asking): 
   if (artifact.some(({ id, kind }) => id === service?.artifact && kind === 'file')) {
     return `the artifact "${service?.artifact}" is one file, and holds no further path`;
   }
-  const other = earlier.find((one) => holds(one.path, path) || holds(path, one.path));
+  const other = earlier.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
   if (other !== undefined) return `"${path}" overlaps "${other.path}" of ${fieldName(other.at)}; keep the outer one`;
   // I2: no program may start from a writable file.
   const started = programsAsked(recipe)
     .flatMap((one) => [one, { ...one.becomes, artifact: one.becomes?.artifact ?? one.artifact }])
     .flatMap((one) => (one.artifact === service?.artifact ? (one.path ?? []) : []));
-  const sealed = [...started, service?.cwd ?? ''].find((one) => holds(path, one));
+  const sealed = [...started, service?.cwd ?? ''].find((one) => isWithin(one, path));
   return sealed === undefined
     ? null
     : `"${path}" holds "${sealed}", which must stay as it was built; name only the directory that is written`;
 }
-
-const holds = (outer: string, inner: string): boolean => inner === outer || inner.startsWith(`${outer}/`);

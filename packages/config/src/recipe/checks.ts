@@ -1,11 +1,10 @@
-import { SERVER_STORE_KINDS } from '@idunn/kernel';
+import { isWithin, SERVER_STORE_KINDS } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { fieldName, type Path } from '../document/path.ts';
 import type { Sections } from '../document/sections.ts';
 import { slotsOf, type TemplatePart } from '../document/slots.ts';
 import { isLoginSlot } from '../model/login.ts';
-import { isWithin } from '../names/tree-path.ts';
 import { isServerKind } from '../traits.ts';
 import { checkAttended } from './check-attended.ts';
 import { checkDocuments } from './check-documents.ts';

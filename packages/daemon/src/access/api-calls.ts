@@ -20,7 +20,7 @@ import {
   runtimeHas,
   withRehearsalTime,
 } from '@idunn/config';
-import { isDigest, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
+import { isDigest, messageOf, ok, refusal, refused, STORE_FORMAT } from '@idunn/kernel';
 import { ownInstallation } from '@idunn/kernel/helper';
 import { peerOf, sharedRead } from '@idunn/kernel/ownership';
 import { builderIdOf, loginOf } from '@idunn/release';
@@ -320,7 +320,7 @@ async function doctorChecks(
     (error: unknown): DoctorCheck => ({
       check: 'record store',
       verdict: 'bad',
-      detail: error instanceof Error ? error.message : String(error),
+      detail: messageOf(error),
       remedy: `Keep a copy of ${directories.state} before anything else, then run idunn restore --fleet.`,
     }),
   );

@@ -1,9 +1,10 @@
+import { ANY_ANSWER } from '@idunn/kernel';
 import { HIDDEN } from '../compose/secrets.ts';
 import { type Described, tcpPort } from '../declared/described.ts';
 import { isPlainCheck, LOCAL_URL, pathOf } from '../declared/index.ts';
 import { type DeploymentFile, isComposed, type Stated } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
-import { ACCEPTS_CONNECTIONS, ANY_ANSWER, guessHost, namedHealth } from '../guess/health.ts';
+import { ACCEPTS_CONNECTIONS, guessHost, namedHealth } from '../guess/health.ts';
 import { type Doubt, declaredFact, type Guess, type ProposedHealth, type Wishes } from '../model.ts';
 import { nameOfImage } from '../names.ts';
 

@@ -1,12 +1,8 @@
+import { SUCCESS_OR_REDIRECT } from '@idunn/kernel';
 import { FOR_DEVELOPMENT, FOR_OTHERS } from '../declared/files.ts';
 import type { Stated } from '../declared/model.ts';
 import { anyOf, evidence, type Facts, sources } from '../facts.ts';
 import { declaredFact, type Wishes } from '../model.ts';
-
-/** What passes a check that a deployment file declares. `curl --fail`, `wget` and Render accept a redirect. */
-const SUCCESS_OR_REDIRECT = [200, 204, 301, 302, 303, 307, 308];
-/** The statuses that count as healthy when no health path is known. `/` may ask for a password, or be no page. */
-export const ANY_ANSWER = [...SUCCESS_OR_REDIRECT, 401, 403, 404];
 
 export const ACCEPTS_CONNECTIONS = {
   value: { kind: 'tcp' },

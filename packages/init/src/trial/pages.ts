@@ -1,5 +1,5 @@
+import { ANY_ANSWER } from '@idunn/kernel';
 import type { ObservedPage } from '@idunn/schemas';
-import { ANY_ANSWER } from '../guess/health.ts';
 import type { TrialAttempt, TrialFinding, TrialStart } from './model.ts';
 import { lastLines } from './runs.ts';
 

@@ -12,8 +12,9 @@ import {
   unreached,
   type Variable,
 } from '@idunn/init';
+import { isWithin } from '@idunn/kernel';
 import { doubtsOfUnit } from './fitness.ts';
-import { type Data, isWithin, type Service } from './service.ts';
+import type { Data, Service } from './service.ts';
 import { commandIn, type Moved, secretArgument, slotOf, withSlots } from './slots.ts';
 import { leftBehind } from './stores.ts';
 import { decline, unsupported } from './why.ts';

@@ -50,9 +50,6 @@ export interface Data {
   readonly paths: ReadonlyMap<string, string>;
 }
 
-export const isWithin = (path: string, directory: string): boolean =>
-  path === directory || path.startsWith(`${directory}/`);
-
 export const systemctlOf = ({ user }: UnitName): string => (user ? 'systemctl --user' : 'systemctl');
 
 /** The command that continues an adoption. It includes `--fleet` if the current command did. */

@@ -2,7 +2,8 @@ import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
 import { looksSecret, SECRET_VALUE } from '@idunn/client/words';
 import { isInterpreter } from '@idunn/init';
-import { type Data, isWithin, type Listen, pathsIn, type Service } from './service.ts';
+import { isWithin } from '@idunn/kernel';
+import { type Data, type Listen, pathsIn, type Service } from './service.ts';
 
 /** The address and paths that Idunn chooses from now on. */
 export interface Moved {

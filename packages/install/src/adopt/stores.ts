@@ -1,7 +1,8 @@
 import { basename } from 'node:path';
 import { type AdoptedStore, type Answer, answered } from '@idunn/client';
-import { type Store } from '@idunn/init';
-import { type Data, isWithin } from './service.ts';
+import type { Store } from '@idunn/init';
+import { isWithin } from '@idunn/kernel';
+import type { Data } from './service.ts';
 import { decline } from './why.ts';
 
 /** `--store ID=PATH`, with resolved paths. */

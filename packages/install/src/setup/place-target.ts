@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import {
   type Answer,
@@ -10,6 +9,7 @@ import {
   locateFleet,
 } from '@idunn/client';
 import { fleetText, freePort, openDirectoryOf, stateRootOf } from '@idunn/init';
+import { shortDigest } from '@idunn/kernel';
 import type { InstallEnvironment } from '../system/context.ts';
 import { exists } from '../system/write-once.ts';
 
@@ -87,5 +87,3 @@ function runtimeOf(directory: string, uid: number): string {
   if (Buffer.byteLength(join(directory, 'run')) <= LONGEST_RUNTIME_BYTES) return 'run';
   return `/tmp/idunn-${uid}-${shortDigest(directory)}`;
 }
-
-const shortDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);

@@ -1,3 +1,4 @@
+export { O_PATH } from '../system/open-flags.ts';
 export { pipeNameOf } from '../system/pipe-names.ts';
 export { makePrivate, ownSid, sharedWith } from './access-list.ts';
 export { runsBesideFirst } from './first-process.ts';

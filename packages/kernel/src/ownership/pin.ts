@@ -2,13 +2,14 @@ import { closeSync, constants, fstatSync, lstatSync, openSync, type Stats, statS
 import { open } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { O_PATH } from '../system/open-flags.ts';
 import { ON_WINDOWS } from '../system/platform.ts';
 
 /**
  * `O_PATH` does not open the file itself. It never blocks on a fifo, and closing it keeps the POSIX locks that SQLite
  * holds on the file.
  */
-const FLAGS = 0o10_000_000 | constants.O_NOFOLLOW;
+const FLAGS = O_PATH | constants.O_NOFOLLOW;
 
 interface Inode {
   /** Always refers to this inode, even after a rename. `${path}/NAME` works like `openat`, which Node lacks. */

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createZstdDecompress } from 'node:zlib';
-import type { Digest } from '@idunn/kernel';
+import { type Digest, messageOf } from '@idunn/kernel';
 import { extract, type Header } from 'tar-stream';
 import { type BundleEntry, EntryOrder, RootDigest } from './entry.ts';
 import type { BundleManifest } from './manifest.ts';
@@ -73,7 +73,7 @@ export async function unpack(
     await reading.catch(() => {});
     // A disk error does not mean that the archive is damaged.
     if (error instanceof RefusedError || (error instanceof Error && 'syscall' in error)) throw error;
-    problems.push(`the archive cannot be read to its end: ${error instanceof Error ? error.message : String(error)}`);
+    problems.push(`the archive cannot be read to its end: ${messageOf(error)}`);
     return problems;
   }
   if (bytes !== promised.bytes) problems.push(`the archive has ${bytes} bytes instead of ${promised.bytes}`);

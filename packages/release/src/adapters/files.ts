@@ -16,7 +16,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { lstat, open, readFile, rm, unlink } from 'node:fs/promises';
+import { lstat, open, readdir, readFile, rm, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { type Digest, flushDirectory, ON_WINDOWS, openToFlush, renameOver } from '@idunn/kernel';
@@ -160,3 +160,7 @@ export function absentAsNull(error: unknown): null {
 
 export const isErrno = (error: unknown): error is NodeJS.ErrnoException =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error;
+
+/** The names in a directory, or none if it does not exist. */
+export const namesIn = async (directory: string): Promise<string[]> =>
+  (await readdir(directory).catch(absentAsNull)) ?? [];

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { AnyPlan } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
 import { type Clock, type Digest, digestBytes, digestJson } from '@idunn/kernel';
+import { KEPT } from '../cache/directory-names.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { KeptStages } from '../ports/stage-port.ts';
 import { stagePaths, targetOf } from '../source/stage-paths.ts';
@@ -16,7 +17,6 @@ const ROOM = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
 const FILE_SYSTEMS = { ext4: 0xef_53, xfs: 0x58_46_53_42, btrfs: 0x91_23_68_3e, overlay: 0x79_4c_76_30 } as const;
 const SPARE = 'spare';
 const LIST = 'files.json';
-const KEPT = 'kept-stages';
 
 export const keptStageDirectory = (cache: string, target: string): string =>
   join(inRoot(join(cache, KEPT), 'cache', target), target);

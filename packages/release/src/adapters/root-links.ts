@@ -1,15 +1,13 @@
 import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
-import { chmod, mkdir, readdir, symlink } from 'node:fs/promises';
+import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { absentAsNull, syncPath, unlessAbsent } from './files.ts';
+import { namesIn, syncPath, unlessAbsent } from './files.ts';
 
 /** The roots that take the place of the fleet's cache directory. */
 export type CacheKind = 'source' | 'cache' | 'output';
 
 /** Where one of the fleet's directories keeps its links into the roots of services. */
 export const rootLink = (directory: string, name = ''): string => join(directory, '.roots', name);
-
-const namesIn = async (directory: string): Promise<string[]> => (await readdir(directory).catch(absentAsNull)) ?? [];
 
 export const rootLinksIn = (directory: string): Promise<readonly string[]> => namesIn(rootLink(directory));
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Directories, RootKind } from '@idunn/config';
 import { digestBytes } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { KEPT, STEPS, TOOL_CACHES } from '../cache/directory-names.ts';
 import { toolsDirectory } from '../tools/store.ts';
 import { diskErrorAsNull } from './kept-stages.ts';
 import { followLink, makeFolder, makeLink, rootLink, rootLinksIn } from './root-links.ts';
@@ -11,7 +12,7 @@ import { followLink, makeFolder, makeLink, rootLink, rootLinksIn } from './root-
 /** A target's files in the fleet's cache directory, by the root that takes them over. */
 const CACHED: { readonly [Kind in RootKind]?: (target: string) => string } = {
   source: (target) => `git/{.,reader-*}/${target}.{git,modules,pushed}`,
-  cache: (target) => `{kept-stages,steps,tool-caches}/${target}`,
+  cache: (target) => `{${KEPT},${STEPS},${TOOL_CACHES}}/${target}`,
   output: (target) => `stages/${target}-${'[0-9a-f]'.repeat(64)}`,
 };
 

@@ -1,7 +1,6 @@
 import { lstat, readFile } from 'node:fs/promises';
 import { basename, isAbsolute, join } from 'node:path';
-import { isWithin } from '@idunn/config';
-import { whyInstallReadsSource } from '@idunn/kernel';
+import { isWithin, whyInstallReadsSource } from '@idunn/kernel';
 import { absentAsNull } from '../adapters/files.ts';
 import type { CachedStep } from '../ports/step-cache-port.ts';
 import { obstacleAbove, type TreeListing } from './listing.ts';

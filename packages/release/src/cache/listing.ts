@@ -1,8 +1,8 @@
 import { lutimesSync, mkdirSync } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { type ArtifactFile, isWithin } from '@idunn/config';
-import { digestBytes } from '@idunn/kernel';
+import type { ArtifactFile } from '@idunn/config';
+import { digestBytes, isWithin } from '@idunn/kernel';
 import { copyOne, unreadAsFalse } from '../adapters/artifact-files.ts';
 import { atOnce, FILES_AT_ONCE } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile, readSmall } from '../adapters/files.ts';

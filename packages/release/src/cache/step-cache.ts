@@ -1,7 +1,6 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isWithin } from '@idunn/config';
-import { type Clock, canonicalJson, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Clock, canonicalJson, isWithin, ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 import { removeTree } from '../adapters/files.ts';
 import { inRoot, namesInEveryRoot } from '../adapters/root-links.ts';
@@ -12,6 +11,7 @@ import type { CachedStep, StepCachePort } from '../ports/step-cache-port.ts';
 import type { ListedTree } from '../source/listed-tree.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { whyBypassed } from './bypass.ts';
+import { STEPS } from './directory-names.ts';
 import { type CacheEntry, evictEntries, keepEntry, openEntry } from './entries.ts';
 import { cacheKey } from './key.ts';
 import { copyListing, entriesAt, listingOf, obstacleAbove, outermost, type TreeListing } from './listing.ts';
@@ -25,8 +25,6 @@ export interface StepCacheOptions {
   readonly clock: Clock;
   readonly filesOf?: (stage: StageId) => StageFiles | undefined;
 }
-
-const STEPS = 'steps';
 
 type Step = CachedStep['step'];
 

@@ -8,6 +8,7 @@ import { inEveryRoot, inRoot } from '../adapters/root-links.ts';
 import { TreeTooLarge, walk } from '../adapters/walk.ts';
 import type { StageId } from '../ports/source-port.ts';
 import { stagePaths } from '../source/stage-paths.ts';
+import { TOOL_CACHES } from './directory-names.ts';
 import { obstacleAbove, outermost } from './listing.ts';
 
 /** Only these parts of a step's home are kept, so no setting, login or installed program reaches the next build. */
@@ -28,7 +29,6 @@ const CACHES = [
 ];
 /** Holds the `cacheDirectories` of each step. */
 const OF_STEPS = 'steps';
-const TOOL_CACHES = 'tool-caches';
 const TARGET_LIMIT_BYTES = 2 * 1_024 ** 3;
 
 export const toolCacheDirectory = (cache: string, target: string): string =>

@@ -1,7 +1,8 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { join } from 'node:path';
-import { isWithin, type RunnerGrant } from '@idunn/config';
+import type { RunnerGrant } from '@idunn/config';
+import { isWithin } from '@idunn/kernel';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
 
 /** Tools that installers start by name, although no recipe lists them. */

@@ -1,9 +1,9 @@
 import { createPublicKey } from 'node:crypto';
-import { chmod, lstat, mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, type Digest, envelopeSchema, type SigningKey, signEnvelope, signedBy } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { absentAsNull, digestFile, removeTree } from '../adapters/files.ts';
+import { absentAsNull, digestFile, namesIn, removeTree } from '../adapters/files.ts';
 
 export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;
 const PAYLOAD_TYPE = 'application/vnd.idunn.compiled.v1+json';
@@ -13,9 +13,6 @@ const SIGNATURE = 'signature.json';
 
 /** Stored with the releases, because the workloads' users can access that directory. */
 export const compiledDirectory = (releases: string): string => join(releases, '.compiled');
-
-const namesIn = async (directory: string): Promise<readonly string[]> =>
-  (await readdir(directory).catch(absentAsNull)) ?? [];
 
 export async function removeCompiled(releases: string, target: string): Promise<void> {
   const directory = compiledDirectory(releases);

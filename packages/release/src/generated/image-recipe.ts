@@ -1,5 +1,5 @@
 import { type Binding, FALLBACK_RECIPE, isFault, parseDocument, parseImageName, refusedFaults } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { ANY_ANSWER, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { volumeStore } from '@idunn/kernel/text';
 import { parse, stringify } from 'smol-toml';
 import type { ImageFacts } from './image-facts.ts';
@@ -11,8 +11,6 @@ const tableOf = (value: unknown): Table => Object(value) as Table;
 const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const storesIn = (recipe: Table): readonly Table[] => itemsOf(tableOf(recipe['state'])['store']).map(tableOf);
 
-/** `/` may ask for a password, or be no page. */
-const ANY_ANSWER = [200, 204, 301, 302, 303, 307, 308, 401, 403, 404];
 /** `/` is a whole page, which a small server may be slow to make while it rehearses. */
 const PAGE_MS = 10_000;
 

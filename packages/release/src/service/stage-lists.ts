@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
-import { type AnyPlan, type ArtifactFile, isWithin, namedBuild } from '@idunn/config';
-import { type Digest, ON_WINDOWS, type Outcome } from '@idunn/kernel';
+import { type AnyPlan, type ArtifactFile, namedBuild } from '@idunn/config';
+import { type Digest, isWithin, ON_WINDOWS, type Outcome } from '@idunn/kernel';
 import { isWorthSharing } from '../adapters/install-files.ts';
 import type { StageId, TreeListener } from '../ports/source-port.ts';
 import { ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';

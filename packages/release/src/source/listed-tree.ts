@@ -1,13 +1,6 @@
 import { posix } from 'node:path';
-import {
-  type ArtifactFile,
-  type ArtifactSpec,
-  isWithin,
-  listText,
-  type SealedArtifact,
-  sealedArtifact,
-} from '@idunn/config';
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type ArtifactFile, type ArtifactSpec, listText, type SealedArtifact, sealedArtifact } from '@idunn/config';
+import { type Digest, isWithin, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { isSealable } from './links.ts';
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rename, stat, utimes } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readFile, rename, stat, utimes } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { PinnedTool } from '@idunn/config';
 import {
@@ -12,7 +12,7 @@ import {
   TOOL_NAMES,
   type ToolName,
 } from '@idunn/kernel';
-import { absentAsNull, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
+import { absentAsNull, namesIn, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import { followLink, rootLink } from '../adapters/root-links.ts';
 import type { ToolInstaller, ToolOrder, ToolPort } from '../ports/tool-port.ts';
 import { createLanes } from '../service/work.ts';
@@ -55,7 +55,6 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
   const root = toolsDirectory(releases);
   const inTurn = createLanes();
   const pinFile = (target: string, name: ToolName): string => join(root, PINS, `${target}.${name}`);
-  const namesIn = async (part: string) => (await readdir(join(root, part)).catch(absentAsNull)) ?? [];
   const read = async (file: string) => parseJsonOrNull((await readFile(file, 'utf8').catch(absentAsNull)) ?? '');
 
   const placed = (tool: Omit<PinnedTool, 'digest' | 'directory'>): PinnedTool => {
@@ -143,13 +142,13 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
     async sweep(installed) {
       const used = new Set<string>();
       // In this order, because a release is installed before its use is noted.
-      const noted = (await namesIn(USES)).filter(isDigest);
+      const noted = (await namesIn(join(root, USES))).filter(isDigest);
       const kept = noted.length === 0 ? [] : await installed();
       for (const release of noted) {
         if (!kept.includes(release)) await removeTree(join(root, USES, release));
         else for (const name of (await read(join(root, USES, release))) as string[]) used.add(name);
       }
-      for (const name of await namesIn('.')) {
+      for (const name of await namesIn(root)) {
         const isStale = async () => (await stat(join(root, name))).mtimeMs < clock.wallMs() - UNUSED_MS;
         if (name === PINS || name === USES || used.has(name) || !(await isStale())) continue;
         await inTurn(WORK, async () => {
@@ -162,7 +161,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
           await removeTree(join(root, WORK));
         });
       }
-      for (const name of await namesIn(PINS)) {
+      for (const name of await namesIn(join(root, PINS))) {
         const pin = (await read(join(root, PINS, name))) as PinnedTool | null;
         if (pin !== null && !existsSync(pin.directory)) await removeTree(join(root, PINS, name));
       }

@@ -1,7 +1,7 @@
 import { accessSync, constants, readFileSync, realpathSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Refusal, refusal } from '@idunn/kernel';
+import { isWithin, messageOf, type Refusal, refusal } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
@@ -44,7 +44,6 @@ export function whyImmovable({ root, stores }: StateContract): Refusal | null {
   if (above !== null)
     return refusal('state-roots-overlap', `The data directory ${root} lies inside ${above}, which is claimed.`);
   const real = realpathSync(root);
-  const isWithin = (inner: string, outer: string): boolean => `${inner}/`.startsWith(`${outer}/`);
   const mounts = parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')).filter(({ point }) =>
     point.startsWith(`${real}/`),
   );

@@ -1,5 +1,5 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
+import { randomBytes } from 'node:crypto';
+import { type Outcome, ok, pause, refusal, refused, shortDigest } from '@idunn/kernel';
 import { describeDatabase, type MysqlDatabase } from './access.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
 import type { MysqlAddress } from './url.ts';
@@ -21,8 +21,6 @@ const LOOK_EVERY_MS = 20;
 const LOCK_OUT_LIMIT_MS = 30_000;
 /** The session has ended by itself, or is an event's, which ends soon. */
 const NOT_KILLED = [1094, 1095];
-
-export const shortDigest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);
 
 /** A user's name has at most 32 characters. With the digest, it is no account that somebody else has made. */
 export const userOf = ({ name }: MysqlDatabase, role: Role): string =>

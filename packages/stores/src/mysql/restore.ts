@@ -1,11 +1,11 @@
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { messageOf, type Outcome, ok, type Refusal, refusal, refused, shortDigest } from '@idunn/kernel';
 import type { ServerRestore } from '../store/server-port.ts';
 import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';
 import { remedyFor } from './faults.ts';
 import { loadBeside, openMysqlDump } from './load.ts';
-import { dropLogin, ROLES, shortDigest, userOf } from './logins.ts';
+import { dropLogin, ROLES, userOf } from './logins.ts';
 import { PROGRAMS, placeLoaded, tablesIn } from './place.ts';
 import { dropSides, ensureRow, ownRow, readRow, setRow } from './row.ts';
 

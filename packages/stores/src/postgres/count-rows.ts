@@ -1,18 +1,15 @@
 import type { StateContract } from '@idunn/config';
 import type { RowCounts } from '../copy/copy-orders.ts';
-import { connect, identifier, inSession } from './connection.ts';
+import { connect, inSession } from './connection.ts';
 import { databaseOf } from './names.ts';
+import { ownerFunction } from './owner-function.ts';
 import type { Session } from './port.ts';
 
 /** While a deployment waits, only so much is counted. That takes about a tenth of a second. */
 const PAUSED_LIMIT_BYTES = 64 * 1_048_576;
 
-/**
- * Planning a query may run functions of a table's indexes. In a SECURITY DEFINER function they have only the owner's
- * privileges, and cannot change their role. A table that is locked, hidden or gone counts as `null`.
- */
-const COUNTER = `CREATE FUNCTION pg_temp.rows_of(name text) RETURNS float8 LANGUAGE plpgsql SECURITY DEFINER
-  SET row_security = off SET lock_timeout = 100 SET search_path = pg_catalog AS $$ DECLARE n float8; BEGIN
+/** The definition of `rows_of`. A table that is locked, hidden or gone counts as `null`. */
+const COUNTER = `SET lock_timeout = 100 AS $$ DECLARE n float8; BEGIN
     EXECUTE 'SELECT count(*) FROM ONLY ' || name INTO n; RETURN n;
   EXCEPTION WHEN OTHERS THEN RETURN NULL; END $$`;
 
@@ -25,7 +22,7 @@ const COUNT = `SELECT name, pg_temp.rows_of(name) AS rows FROM (
 
 const prepare = (session: Session, state: StateContract): Promise<unknown> =>
   session.query(`SET search_path = pg_catalog; SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0;
-    SET ROLE ${identifier(databaseOf(state))}; ${COUNTER}; RESET ROLE`);
+    ${ownerFunction(databaseOf(state), 'rows_of(name text) RETURNS float8', COUNTER)}; RESET ROLE`);
 
 async function count(session: Session, state: StateContract, isPaused: boolean): Promise<RowCounts> {
   const limitBytes = isPaused ? PAUSED_LIMIT_BYTES : Number.MAX_SAFE_INTEGER;

@@ -2,6 +2,11 @@ import type { Session } from './port.ts';
 
 const LIMIT = 20;
 
+/** A query that names a database's subscriptions. A dump and a swap both lose them, and must name them alike. */
+export const subscriptionsOf = (database: '$1' | 'current_database()'): string =>
+  `SELECT 'the subscription ' || subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
+    WHERE datname = ${database}`;
+
 /** `own` is the database's owner. What an extension brings comes back with it. */
 const LOSSES = `SET search_path = pg_catalog;
   WITH db AS (SELECT oid, datdba AS own FROM pg_database WHERE datname = current_database()),
@@ -32,7 +37,7 @@ const LOSSES = `SET search_path = pg_catalog;
       WHERE NOT pg_has_role(own, defaclrole, 'MEMBER'))
   SELECT replace(phrase, '%s', pg_describe_object(class, id, 0)) AS phrase FROM lost WHERE id >= 16384
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = class AND objid = id AND deptype = 'e')
-  UNION ALL SELECT 'the subscription ' || subname FROM pg_subscription, db WHERE subdbid = db.oid
+  UNION ALL ${subscriptionsOf('current_database()')}
   UNION ALL SELECT 'the invalid index ' || indexrelid::regclass FROM pg_index JOIN pg_class c ON c.oid = indexrelid
     WHERE NOT indisvalid AND relkind = 'i'
   UNION ALL SELECT 'the privileges on the ' || pg_describe_object(class, id, 0) FROM db, (

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { StateContract } from '@idunn/config';
 import { liken, originOf, type TextSession } from '@idunn/kernel/postgres';
 import { hasSqlState, identifier, NO_PRIVILEGE } from './connection.ts';
+import { subscriptionsOf } from './dump-losses.ts';
 import { databaseOf } from './names.ts';
 import type { Session } from './port.ts';
 import { encodingOption } from './provision.ts';
@@ -82,8 +83,7 @@ export async function lostSettings(session: Session, database: string): Promise<
 /** Names what stays with a database when another one takes its name. */
 export async function lostBySwap(session: Session, database: string): Promise<readonly string[]> {
   const query = `SELECT 'the replication slot ' || slot_name AS name FROM pg_replication_slots WHERE database = $1
-    UNION ALL SELECT 'the subscription ' || subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
-    WHERE datname = $1`;
+    UNION ALL ${subscriptionsOf('$1')}`;
   return (await session.query<{ name: string }>(query, [database])).map(({ name }) => name);
 }
 

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '@idunn/kernel';
+import { isWithin, messageOf } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { isDatabase, SIDE_FILE, serverOf } from '@idunn/kernel/state-files';
@@ -26,8 +26,6 @@ export interface ProjectTrimOrders {
   readonly dumps: readonly { readonly title: string; readonly file: string }[];
 }
 
-const isWithin = (root: string, path: string): boolean => `${path}/`.startsWith(`${root}/`);
-
 /** Keeps only rewritten SQLite databases, and the uploads if they are wanted. Throws at a secret. Follows no link. */
 export async function trimProject(orders: ProjectTrimOrders): Promise<void> {
   for (const { title, file } of orders.dumps) await checkNoSecret(orders, file, title);
@@ -42,7 +40,7 @@ async function trimDirectory(orders: ProjectTrimOrders, directory: string): Prom
     await removeTree(Buffer.concat([Buffer.from(`${place}/`), name]));
   // In this order, a database is rewritten before its log would be deleted.
   const names = readdirSync(place).toSorted();
-  const isMounted = orders.mounts.some((mount) => isWithin(mount, directory));
+  const isMounted = orders.mounts.some((mount) => isWithin(directory, mount));
   // The files of any other server keep deleted rows and production's passwords, and Idunn cannot rewrite them.
   if (isMounted && names.some((name) => SERVER_FILE.test(name) || serverOf(join(place, name), 1) !== null))
     return false;
@@ -57,7 +55,7 @@ async function trimEntry(orders: ProjectTrimOrders, path: string): Promise<boole
   const status = lstatSync(name, { throwIfNoEntry: false });
   if (status === undefined || ofServers.includes(path)) return false;
   if (status.isDirectory()) return trimDirectory(orders, path);
-  if (!mounts.some((mount) => isWithin(mount, path))) return false;
+  if (!mounts.some((mount) => isWithin(path, mount))) return false;
   if (!status.isFile()) return keepsUploads;
   if (isDatabase({ name, isForeign: false })) {
     if (!wasChanged(name, orders.changedSinceMs)) return false;

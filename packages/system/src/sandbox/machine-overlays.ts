@@ -6,13 +6,12 @@
 
 import { accessSync, closeSync, constants, mkdirSync, openSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { libc } from '@idunn/kernel/ownership';
+import { libc, O_PATH } from '@idunn/kernel/ownership';
 import type { Shown } from './mounts.ts';
 import { readOnly } from './mounts.ts';
 import { isBelow } from './view.ts';
 
 const READ_ONLY_NOSUID_NODEV = 7n;
-const O_PATH = 0o10_000_000;
 /** The kernel's file systems hold no socket and no pipe, or the sandbox has its own. */
 const KERNEL = ['/proc', '/sys', '/dev'];
 /** These have mounts for each container, which the program does not need. */

@@ -1,4 +1,4 @@
-import { catalogue, moment, ok, StoreFault } from '@idunn/kernel';
+import { catalogue, messageOf, moment, ok, StoreFault } from '@idunn/kernel';
 import { awaitMachine } from '../../decisions/machine/silence.ts';
 import type { Concern } from '../../decisions/restart/restart-steps.ts';
 import { type Act, type Persist, type Wait, wait } from '../../decisions/steps/decision.ts';
@@ -205,7 +205,7 @@ export class TargetActor {
   #pause(fault: unknown): void {
     if (this.#core.stopped) return;
     this.#core.fault(fault, this.target);
-    const message = fault instanceof Error ? fault.message : String(fault);
+    const message = messageOf(fault);
     this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', message);
     if (fault instanceof StoreFault && fault.code === 'store-full') {
       // Otherwise a command would keep showing its previous wait.

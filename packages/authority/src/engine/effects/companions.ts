@@ -1,5 +1,5 @@
 import { companionLaunch, type Plan } from '@idunn/config';
-import { type Evidence, type Outcome, seen, unknown } from '@idunn/kernel';
+import { type Evidence, messageOf, type Outcome, seen, unknown } from '@idunn/kernel';
 import { sealedProgram } from '@idunn/release';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import type { CompanionRun } from '../../ports/companion-port.ts';
@@ -54,7 +54,7 @@ export async function readCompanions(
     return (await machineFor(ports, target).workload.companions?.(target, activation, names)) ?? seen([]);
   } catch (fault) {
     rethrowSilence(fault);
-    return unknown(fault instanceof Error ? fault.message : String(fault));
+    return unknown(messageOf(fault));
   }
 }
 

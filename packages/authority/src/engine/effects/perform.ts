@@ -1,5 +1,5 @@
 import { isStaticPlan, type Plan, startKindOf, traitsOf, withRehearsalTime } from '@idunn/config';
-import { type Evidence, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Evidence, type Json, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { standsAlone } from '../../decisions/checks/strategy.ts';
 import type { Effect, EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import { usedState } from '../../model/replica-plan.ts';
@@ -35,7 +35,7 @@ export async function perform(context: Performing, effect: Effect, states?: Stat
     return await replaceKnownState(context, effect, states);
   } catch (fault) {
     rethrowSilence(fault);
-    const said = fault instanceof Error ? fault.message : String(fault);
+    const said = messageOf(fault);
     return refused(refusal('driver-fault', `${effect.kind}: ${said}`));
   }
 }

@@ -1,5 +1,5 @@
 import { type Plan, traitsOf } from '@idunn/config';
-import { absent, type Digest, type Evidence, isRecordId, seen, unknown } from '@idunn/kernel';
+import { absent, type Digest, type Evidence, isRecordId, messageOf, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
 import { isOlderThanClaim } from '../../decisions/checks/claim.ts';
 import { incumbentsOf } from '../../decisions/checks/lease-check.ts';
@@ -344,7 +344,7 @@ export async function observeReplica(ports: FleetPorts, replica: Replica): Promi
     return observed;
   } catch (fault) {
     rethrowSilence(fault);
-    return unknown(fault instanceof Error ? fault.message : String(fault));
+    return unknown(messageOf(fault));
   }
 }
 

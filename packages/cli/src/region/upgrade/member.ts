@@ -1,13 +1,12 @@
 import { spawn } from 'node:child_process';
 import { createReadStream } from 'node:fs';
-import { pipeline } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { type Answer, answered, type Client, type Problem, type Upgrade } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
 import { decline } from '@idunn/install/system';
 import { type NewPackage, NPM_INSTALL } from '@idunn/install/upgrade';
 import { jsonOf } from '../../remote/greeting.ts';
 import { type SshDestination, sshWords } from '../../remote/ssh.ts';
+import { endOfShell } from '../../server/shell.ts';
 
 /** A member of the region, and the way to its fleet. */
 export interface ReachedMember {
@@ -70,18 +69,11 @@ async function runOn(
     ssh === null
       ? spawn('sh', shell, { detached: true })
       : spawn('ssh', [...sshWords(ssh), shellLine([...(ssh.host.sudo ? ['sudo', '-n'] : []), 'sh', ...shell])]);
-  const exited = new Promise<number | null | Error>((resolve) => child.on('exit', resolve).on('error', resolve));
-  // The output shows why a script accepted no input.
-  pipeline(input === null ? [] : createReadStream(input), child.stdin, () => undefined);
-  let err = '';
-  child.stderr.setEncoding('utf8').on('data', (more: string) => (err += more));
-  const [out, exit] = await Promise.all([text(child.stdout), exited]);
-  // A master connection that ssh left running may keep its standard error open.
-  child.stderr.destroy();
+  const { exitCode, out, err } = await endOfShell(child, input === null ? [] : createReadStream(input));
   // A login script may have printed something before the answer.
   const answer = jsonOf(/\{"schema":.*/.exec(out)?.[0] ?? '') as Upgrade | Problem | undefined;
   if (answer?.schema === 'idunn.upgrade/v1') return answered(answer);
   if (answer !== undefined) return { ok: false, refusal: answer.refusal };
   const detail = { lastOutput: `${out}\n${err}`.trim().split('\n').slice(-SHOWN_LINES) };
-  return decline('member-upgrade-failed', `The step ended without a result (${String(exit)}).`, { detail });
+  return decline('member-upgrade-failed', `The step ended without a result (${String(exitCode)}).`, { detail });
 }

@@ -8,7 +8,7 @@ import {
   wildcardOver,
 } from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
-import { type Clock, RoundLoop, type Timers } from '@idunn/kernel';
+import { type Clock, messageOf, RoundLoop, type Timers } from '@idunn/kernel';
 import { coverageOf } from './coverage.ts';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
 
@@ -200,7 +200,7 @@ export class CertificateKeeper {
     if (fault instanceof MachineSilent) throw fault;
     const atMs = this.#deps.clock.wallMs();
     const directory = this.#deps.authority()?.directory ?? '';
-    const reason = `Its files cannot be read: ${fault instanceof Error ? fault.message : String(fault)}.`;
+    const reason = `Its files cannot be read: ${messageOf(fault)}.`;
     const failure = { code: 'certificate-not-stored', reason, directory, atMs, count: 1 } as const;
     return { certificate: null, openOrder: null, failure: { ...failure, notBeforeMs: atMs + AFTER_FAULT_MS } };
   }
@@ -247,7 +247,7 @@ export class CertificateKeeper {
 /** An order on a silent machine may go on there. The next reading shows how it ended. */
 function faultOfCall(fault: unknown) {
   if (fault instanceof MachineSilent) return { kind: 'silent' } as const;
-  const reason = fault instanceof Error ? fault.message : String(fault);
+  const reason = messageOf(fault);
   return { kind: 'fault', code: 'certificate-refused', reason, notBeforeMs: null } as const;
 }
 

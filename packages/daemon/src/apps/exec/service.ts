@@ -2,7 +2,7 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type { ExecInput, ExecRequest } from '@idunn/client';
 import { projectOf } from '@idunn/config';
 import type { ExecCause, Host, LocalHost, RunningExec } from '@idunn/host';
-import { type Ids, type Outcome, ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
+import { type Ids, messageOf, type Outcome, ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import { OBSERVER_TARGET } from '../../core/context.ts';
 import type { Dossier } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
@@ -120,7 +120,7 @@ export function createExecService(deps: ExecDeps): ExecService {
     const ofDatabase = inProject?.value ?? (kind && { psql: true as const });
     const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {
       onFault(fault);
-      return refused(refusal('exec-not-started', fault instanceof Error ? fault.message : String(fault)));
+      return refused(refusal('exec-not-started', messageOf(fault)));
     });
     if (!started.ok) {
       await registry.end(run, { outcome: 'refused', refusal: started.refusal.code });

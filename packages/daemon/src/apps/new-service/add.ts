@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { askedEntry, type EngineApi, type Requester } from '@idunn/authority';
 import { useradd } from '@idunn/init';
-import { digestBytes, type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
+import { digestBytes, messageOf, type Outcome, ok, refusal, refused, StoreFault, writeNewFile } from '@idunn/kernel';
 import { outputOf } from '@idunn/kernel/programs';
 import { accountOf } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
@@ -96,7 +96,7 @@ export async function grantBinding(
   } catch (error) {
     await record('binding.failed');
     const remedy = 'Fix that on the daemon’s machine and add it again, or use idunn init there.';
-    return refused(refusal('init-not-written', error instanceof Error ? error.message : String(error), { remedy }));
+    return refused(refusal('init-not-written', messageOf(error), { remedy }));
   }
   return ok(await context.fleet.read());
 }

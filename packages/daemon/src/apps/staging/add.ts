@@ -7,7 +7,7 @@ import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init'
 import { type Outcome, ok } from '@idunn/kernel';
 import { serverOfStore } from '../../core/fleet/apps.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
-import { shownName } from '../../hosts/move/view.ts';
+import { machineNamed } from '../../hosts/move/machine-name.ts';
 import { grantBinding } from '../new-service/add.ts';
 import { type GeneratedBinding, previewBindings } from '../previews/bindings.ts';
 import { serverOf } from '../previews/data.ts';
@@ -29,10 +29,10 @@ const FIRST_PART_PORT = 19_000;
 export async function addStaging(work: StagingWork): Promise<Outcome<StagingChange>> {
   const { context, request, app, target } = work;
   const [existing] = membersOf(work);
-  const machine = machineOf(work, request.machine ?? (existing ?? app.binding).node);
-  const named = request.machine ?? machine;
-  if (named !== machine && named !== shownName(machine))
-    return cannot(`The fleet has no machine ${named}.`, `To add it, name its ssh address: --on root@${named}`);
+  const named = request.machine ?? machineOf(work, (existing ?? app.binding).node);
+  const found = machineNamed(context, named);
+  if (!found.ok) return cannot(found.refusal.reason, `To add it, name its ssh address: --on root@${named}`);
+  const machine = found.value;
   if (existing !== undefined && machineOf(work, existing.node) !== machine)
     return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${named}`);
   const notes = existing === undefined ? await writeBindings(work, machine) : ok([`${target} exists already.`]);

@@ -2,14 +2,15 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idunn/config';
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { PushParts } from '../../access/api/push-routes.ts';
 import { pushParts } from '../../deploy/pushes.ts';
+import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { shownName } from '../../hosts/move/view.ts';
 import type { StagedBuild, StagingCall } from './work.ts';
 
-export const tooOld = (machine: string): Outcome<never> =>
-  refused(refusal('agent-too-old', `The agent of ${machine} is too old for that, or is not connected.`));
+export const tooOldOrAway = (machine: string): Outcome<never> =>
+  refused(tooOldFor(machine, 'that, or is not connected'));
 
 /** A commit of an origin needs no copy. A pushed one becomes the newest push, so a plain `up` does not go back. */
 export async function carryCommit(
@@ -70,8 +71,8 @@ async function carryImage(
   const { projectImages } = hosts.local;
   const archive = await (sender === null
     ? projectImages.archive(from.target, id)
-    : (sender.transfers?.image(from.target, id) ?? tooOld(from.machine)));
+    : (sender.transfers?.image(from.target, id) ?? tooOldOrAway(from.machine)));
   if (!archive.ok) return archive;
   if (receiver === null) return projectImages.load(id, archive.value, signal);
-  return receiver.transfers?.upload(to, { kind: 'image', id }, archive.value, signal) ?? tooOld(to.machine);
+  return receiver.transfers?.upload(to, { kind: 'image', id }, archive.value, signal) ?? tooOldOrAway(to.machine);
 }

@@ -9,7 +9,7 @@ import { builtLast } from '../../deploy/verify/dossier.ts';
 import { resultOf } from '../new-service/add.ts';
 import { bindingFileOf } from '../previews/members.ts';
 import { projectScrub } from '../previews/project.ts';
-import { tooOld } from './carry.ts';
+import { tooOldOrAway } from './carry.ts';
 import { cannot, membersOf, queue, type StagingCall, type StagingChange, type StagingWork } from './work.ts';
 
 type CopySettings = NonNullable<Binding['copy']>;
@@ -46,7 +46,7 @@ export async function replaceData(
   if (staged === undefined) return cannot(`${target} has never served.`, `Run idunn up ${target} first.`);
   if (isStaticPlan(staged) || staged.state === null) return cannot(`${target} keeps no data.`, 'Nothing needs a copy.');
   const { backups } = work.drivers.hosts.on(staged.machine);
-  if (backups?.write === undefined) return tooOld(staged.machine);
+  if (backups?.write === undefined) return tooOldOrAway(staged.machine);
   const scrubbed = await open(staged.state);
   if (!scrubbed.ok) return scrubbed;
   progress(`Sending the copy to ${target}`);

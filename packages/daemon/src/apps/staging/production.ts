@@ -10,7 +10,7 @@ import { restoredElsewhere } from '../../data/offsite/markers.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { resultOf } from '../new-service/add.ts';
 import { storedText } from '../previews/project.ts';
-import { carryBuild, carryCommit, tooOld } from './carry.ts';
+import { carryBuild, carryCommit, tooOldOrAway } from './carry.ts';
 import type { PromotionSide } from './differences.ts';
 import { type CopyDownOrder, cannot, type ProductionPort, queue, type StagingCall } from './work.ts';
 
@@ -75,5 +75,5 @@ async function scrubbedBackup(call: StagingCall, target: string, copy: CopyDownO
   const note = ({ text }: { readonly text: string }): void => progress(text);
   const agent = drivers.hosts.agentOf(plan.machine);
   if (agent === null) return openScrubbed(drivers.hosts.local, order, signal, note);
-  return agent.transfers?.scrubbed(order, signal, note) ?? tooOld(plan.machine);
+  return agent.transfers?.scrubbed(order, signal, note) ?? tooOldOrAway(plan.machine);
 }

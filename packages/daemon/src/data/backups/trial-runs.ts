@@ -9,6 +9,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused, whyMachineRefuses } from '../../hosts/machines/refusals.ts';
+import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { isCovered } from '../offsite/settings.ts';
 import { type BackupKeeper, IDUNN } from './manager.ts';
 import type { TrialOrder } from './trials.ts';
@@ -39,7 +40,7 @@ export async function runTrial(
     // I13
     const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
     const request = { file, plan: withRehearsalTime(of, record?.explicitWaits), ...release };
-    const tooOld = refusal('agent-too-old', `The agent of ${of.machine} is too old for a test restore.`);
+    const tooOld = tooOldFor(of.machine, 'a test restore');
     return host.tryOut?.(request, signal).catch(asRefused) ?? refused(tooOld);
   }
   const first = await tryWith(plan, record && lastServed(record));

@@ -8,6 +8,7 @@ import type { DraftDeps } from '../../apps/new-service/draft.ts';
 import { projectMachine } from '../../apps/project-binding/machine.ts';
 import { prepareMachines } from '../../hosts/machines/prepare.ts';
 import { notAttached, placesOfMachine } from '../../hosts/machines/refusals.ts';
+import { tooOldFor } from '../../hosts/machines/too-old.ts';
 
 type Deps = Pick<DraftDeps, 'context' | 'drivers'>;
 
@@ -41,7 +42,7 @@ export async function serverMachine(
   }
   if (remote.link.standing().kind !== 'attached') return refused(notAttached(node));
   const agent = await remote.setup?.describe();
-  if (agent === undefined) return refused(refusal('agent-too-old', `The agent of ${node} is too old for a server.`));
+  if (agent === undefined) return refused(tooOldFor(node, 'a server'));
   const usualRoot = (target: string): string => (agent.isRoot ? own.rootOf(target) : join(agent.dataDirectory, target));
   return ok({
     node,

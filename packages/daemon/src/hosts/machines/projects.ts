@@ -9,6 +9,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Agents } from './agents.ts';
 import { packerOf } from './commits.ts';
 import { placesOfMachine, refusalOfAgent } from './refusals.ts';
+import { tooOldFor } from './too-old.ts';
 import type { UploadSources } from './transfers.ts';
 
 /** Refuses an agent that runs no projects. Throws if it is silent, and so has not said whether it does. */
@@ -18,7 +19,7 @@ export function projectsOn(context: DaemonContext, machine: string, remote: Remo
   if (cell !== null)
     return refused(refusal('not-on-machine', `${machine} runs no Compose projects.`, { remedy: cell.wayOut }));
   if (remote.link.standing().kind !== 'attached') throw new MachineSilent(machine);
-  return refused(refusal('agent-too-old', `The agent of ${machine} is too old for a Compose project.`));
+  return refused(tooOldFor(machine, 'a Compose project'));
 }
 
 /** For `doctor`, which shows a refusal as a line of its own. */

@@ -30,5 +30,8 @@ export function whyTooOld(machine: string, greeting: Greeting | null, features: 
     .filter((one) => features.includes(one) && refusedCell(one, placesOfAgent(greeting.platform)) === null)
     .map((one) => FEATURES[one]);
   if (lacking.length === 0) return null;
-  return refusal('agent-too-old', `The agent of ${machine} is too old for ${lacking.join(', ')}.`);
+  return tooOldFor(machine, lacking.join(', '));
 }
+
+export const tooOldFor = (machine: string, what: string): Refusal =>
+  refusal('agent-too-old', `The agent of ${machine} is too old for ${what}.`);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type AnyPlan, namedBuild, projectOf, type SealedRelease } from '@idunn/config';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { RemotePorts, UploadKind } from '@idunn/machine';
 import {
@@ -15,15 +15,13 @@ import {
 import type { DaemonContext } from '../../core/context.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { type CommitSource, packerOf } from './commits.ts';
+import { tooOldFor } from './too-old.ts';
 
 /** Where the daemon keeps what it may have to upload. */
 export interface UploadSources {
   readonly source: CommitSource;
   readonly builds: Pick<BuildShelf, 'directoryOf' | 'forget'>;
 }
-
-const tooOld = ({ machine }: AnyPlan, what: string): Outcome<never> =>
-  refused(refusal('agent-too-old', `The agent of ${machine} is too old for ${what}.`));
 
 export type Transfers = ReturnType<typeof transfersTo>;
 
@@ -48,7 +46,7 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
     // A project's build takes unchanged images from the last release, so the agent must learn which that is.
     const isProject = projectOf(plan.launch) !== null;
     if (!isProject && packCommit === null && files.length === 0 && taken === null) return ok(null);
-    if (transfers === undefined) return tooOld(plan, 'uploads');
+    if (transfers === undefined) return refused(tooOldFor(plan.machine, 'uploads'));
 
     const last = await builtLast(context.store, target);
     const served = last?.plan.machine === machine ? { plan: last.plan, release: last.release } : null;
@@ -91,7 +89,8 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       if (plan.promoted !== undefined) await builds.forget?.(plan.promoted.build);
     },
     async download<T>(plan: AnyPlan, release: SealedRelease, use: (root: string) => Promise<Outcome<T>>) {
-      const archive = (await remote.transfers?.download(plan.target, release.release)) ?? tooOld(plan, 'exports');
+      const archive =
+        (await remote.transfers?.download(plan.target, release.release)) ?? refused(tooOldFor(plan.machine, 'exports'));
       if (!archive.ok) return archive;
       const [{ ids }, key] = [context.machine, context.authority.signingKey];
       return withArrivedRelease({ cache, ids, key, plan, release, archive: archive.value }, use);

@@ -7,10 +7,11 @@ import { fleetAfter } from './bindings.ts';
 import { givenUp } from './decide.ts';
 import type { ServiceMoveDeps } from './deps.ts';
 import { driveMove, type MovePorts } from './drive.ts';
+import { machineNamed } from './machine-name.ts';
 import { stillMoving } from './move-store.ts';
 import { whyNotMovable } from './obstacles.ts';
 import { isPreparing, isUnderWay, type ServiceMoveRecord } from './record.ts';
-import { machineNamed, surveyMove } from './survey.ts';
+import { surveyMove } from './survey.ts';
 import { moveView, shownName } from './view.ts';
 
 const RETRY_MS = 2_000;
@@ -55,7 +56,7 @@ export class ServiceMoves implements MoveParts {
   begin(request: Parameters<MoveParts['begin']>[0], by: Requester): Promise<Outcome<ServiceMove>> {
     const [deps, { service }] = [this.#deps, request];
     return deps.drivers.moves.intake.take(service, async (): Promise<Outcome<ServiceMove>> => {
-      const to = machineNamed(deps, request.machine);
+      const to = machineNamed(deps.context, request.machine);
       if (!to.ok) return to;
       if (deps.drivers.moves.of(service)?.from === to.value && !request.dryRun)
         await deps.drivers.moves.callOff(service, by.actor);

@@ -2,12 +2,13 @@
 
 import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/config';
 import { manifestAt } from '@idunn/host';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refused } from '@idunn/kernel';
 import { type BackupManifest, pulledImages } from '@idunn/stores';
 import { makeStateDirectories, makeUsers } from '../../apps/new-service/add.ts';
 import { BackupKeeper } from '../../data/backups/manager.ts';
 import { MACHINE } from '../machine.ts';
 import { asRefused, notAttached } from '../machines/refusals.ts';
+import { tooOldFor } from '../machines/too-old.ts';
 import { fleetAfter } from './bindings.ts';
 import type { MoveStepSuccess } from './decide.ts';
 import type { MoveWork } from './deps.ts';
@@ -90,16 +91,13 @@ async function copyCertificates(
   const recipient = context.machines.entry(move.to)?.publicKey ?? context.authority.record.publicKey;
   for (const name of names) {
     if (source === undefined || destination === undefined) return refused(notAttached(source ? move.to : move.from));
-    if (source.send === undefined) return tooOld(move.from);
-    if (destination.receive === undefined) return tooOld(move.to);
+    if (source.send === undefined) return refused(tooOldFor(move.from, 'a move'));
+    if (destination.receive === undefined) return refused(tooOldFor(move.to, 'a move'));
     const box = await source.send(name, recipient);
     if (box !== null) await destination.receive(name, box);
   }
   return ok({});
 }
-
-const tooOld = (machine: string): Outcome<never> =>
-  refused(refusal('agent-too-old', `The agent of ${machine} is too old for a move.`));
 
 /** The last look before the app stops. A build may have taken long. */
 export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
@@ -110,7 +108,7 @@ export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
     await link?.roundTrip();
     for (const { target } of move.members.filter(({ hasData }) => hasData)) {
       // The way back sends data to the old machine.
-      if (backups?.write === undefined) return tooOld(machine);
+      if (backups?.write === undefined) return refused(tooOldFor(machine, 'a move'));
       const listed = await backups.list(keeper.settingsOf(target).location);
       if (!listed.ok) return listed;
     }

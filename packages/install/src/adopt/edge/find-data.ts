@@ -1,8 +1,9 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Facts, readVariables } from '@idunn/init';
+import { isWithin } from '@idunn/kernel';
 import { SQLITE_HEADER } from '@idunn/kernel/ownership';
-import { type Data, isWithin, pathsIn, type Service } from '../service.ts';
+import { type Data, pathsIn, type Service } from '../service.ts';
 import type { Named } from '../stores.ts';
 
 const MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');

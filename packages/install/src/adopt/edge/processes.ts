@@ -1,7 +1,8 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { SocketAddress } from 'node:net';
 import type { AdoptedStore } from '@idunn/client';
-import { isWithin, type Listen } from '../service.ts';
+import { isWithin } from '@idunn/kernel';
+import type { Listen } from '../service.ts';
 
 /** A process may exit at any moment, or be hidden from this user. */
 function orElse<T>(read: () => T, otherwise: T): T {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { DatabaseFingerprint } from '../../store/fingerprint.ts';
-import { identifier } from '../connection.ts';
+import { ownerFunction } from '../owner-function.ts';
 import type { Session } from '../port.ts';
 
 /** A fingerprint is stored with its grant, in a file of limited size. */
@@ -31,10 +31,8 @@ const CATALOG = tables(
   `query_to_xml(${SUMS} || c.oid::regclass, false, true, '')::text`,
 );
 
-/** Planning a query may run functions of a table's indexes. In this function they have only the owner's privileges. */
-const READER = `CREATE FUNCTION pg_temp.sums_of(name regclass) RETURNS text LANGUAGE plpgsql SECURITY DEFINER
-  SET row_security = off SET search_path = pg_catalog
-  AS $$ DECLARE sums text; BEGIN EXECUTE ${SUMS} || name INTO sums; RETURN sums; END $$`;
+/** The definition of `sums_of`. */
+const READER = `AS $$ DECLARE sums text; BEGIN EXECUTE ${SUMS} || name INTO sums; RETURN sums; END $$`;
 
 const PROGRAMS = tables(
   "relnamespace::regnamespace::text NOT IN ('pg_catalog', 'information_schema')",
@@ -60,7 +58,7 @@ export async function fingerprintDatabase(session: Session, owner: string): Prom
   if (sequences.length > SEQUENCE_LIMIT) throw new RangeError(`the database has over ${SEQUENCE_LIMIT} sequences`);
   const catalog = [await session.query(CATALOG), await session.query(PROPERTIES)];
   // The function is never committed, because that would change the catalog.
-  await session.query(`BEGIN; SET ROLE ${identifier(owner)}; ${READER}; SET ROLE NONE`);
+  await session.query(`BEGIN; ${ownerFunction(owner, 'sums_of(name regclass) RETURNS text', READER)}; SET ROLE NONE`);
   const content = JSON.stringify([catalog, await session.query(PROGRAMS)]);
   await session.query('ROLLBACK');
   return {

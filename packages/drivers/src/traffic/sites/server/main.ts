@@ -3,7 +3,17 @@ import { accessSync, closeSync, constants, fstatSync, openSync, rmSync, writeSyn
 import { createServer, type Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { messageOf, type Outcome, ok, randomIds, refusal, refused, systemClock, systemTimers } from '@idunn/kernel';
+import {
+  messageOf,
+  O_PATH,
+  type Outcome,
+  ok,
+  randomIds,
+  refusal,
+  refused,
+  systemClock,
+  systemTimers,
+} from '@idunn/kernel';
 import { readLines, writeLine } from '@idunn/kernel/helper';
 import { MANIFEST } from '../layout.ts';
 import { ACTIVATION_PREFIX, type FileServerProtocol as Protocol } from '../protocol.ts';
@@ -11,7 +21,6 @@ import { SiteListener } from './site.ts';
 
 /** The descriptor on which the starter waits for one line. */
 const READY_FD = 3;
-const O_PATH = 0o10_000_000;
 /** The id of the user `nobody` and its group, on every Linux. */
 const NOBODY = 65_534;
 const LIMITS = { controlConnections: 16, logLines: 1_000, lookMs: 1_000, quietLooks: 8 } as const;
