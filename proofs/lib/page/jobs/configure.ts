@@ -98,6 +98,7 @@ async function deployOnPush({ page, fleet, diary, binding, look }: Scene): Promi
   await page.reload();
   // No Git host reaches a loopback address, so the page offers none.
   await section.getByText('Set the dashboard’s domain').waitFor();
+  const withoutOrigin = await readFile(join(fleet.directory, 'fleet.toml'));
   await appendFile(join(fleet.directory, 'fleet.toml'), 'origin = "https://deploy.localhost"\n');
   await page.reload();
   await press(section, 'Show');
@@ -115,6 +116,8 @@ async function deployOnPush({ page, fleet, diary, binding, look }: Scene): Promi
     (app) => app['version'] === '2',
     { limitMs: 120_000, againMs: 500 },
   );
+  // Later login links would lead to the proxy, which does not exist.
+  await writeFile(join(fleet.directory, 'fleet.toml'), withoutOrigin);
   const hasPoll = (await readFile(binding, 'utf8')).includes('poll');
   return claim('a push deploys without a poll line, and the page’s webhook is accepted', status === 202 && !hasPoll);
 }
