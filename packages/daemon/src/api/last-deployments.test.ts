@@ -13,3 +13,8 @@ test('no restart, cancellation or change of settings hides a failed deployment',
   assert.equal(lastDeploymentIn([failedSettings, entry('up', 'good')]), failedSettings);
   assert.equal(lastDeploymentIn([entry('rollback', 'good'), failed])?.operation, 'rollback');
 });
+
+test('a failed change of settings is over once the live version is asked for again', () => {
+  const live = entry('up', 'good');
+  assert.equal(lastDeploymentIn([entry('up', 'plain'), entry('up', 'bad', true), live]), live);
+});

@@ -12,12 +12,14 @@ type LastDeployment = ServiceSummary['deployment'];
 
 /**
  * The newest deployment or rollback that was not cancelled or without effect. A change of settings counts only while it
- * runs or is the last to have failed, so that it hides no failed deployment.
+ * is the newest and runs or has failed, so that it hides no failed deployment.
  */
 export function lastDeploymentIn(entries: readonly TimelineEntry[]): TimelineEntry | undefined {
   return entries
-    .filter(({ operation, tone }) => OF_CODE.has(operation) && tone !== 'plain')
-    .find(({ isOfSettings, tone }, index) => !isOfSettings || (index === 0 && (tone === 'bad' || tone === 'running')));
+    .filter(({ operation }) => OF_CODE.has(operation))
+    .find(({ isOfSettings, tone }, index) =>
+      isOfSettings ? index === 0 && (tone === 'bad' || tone === 'running') : tone !== 'plain',
+    );
 }
 
 /** Reads a service's last deployment from its history, and keeps it until a transaction of that service moves. */

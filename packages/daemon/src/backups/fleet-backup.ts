@@ -83,8 +83,10 @@ async function copyAtOneInstant(
     }
     if (stampOf(await partsOf(fleet)) === before) return ok(flaws.slice(0, 20));
   }
-  const reason = `The files of ${fleet.id} changed during each of ${ATTEMPTS} copies.`;
-  return refused(refusal('backup-failed', reason, { remedy: 'Run idunn backup --fleet again.' }));
+  const reason = 'Idunn’s own files kept changing while it copied them, as they can during a deployment.';
+  return refused(
+    refusal('backup-failed', reason, { remedy: 'Run idunn backup --fleet again.', detail: { isBusy: true } }),
+  );
 }
 
 interface Part {

@@ -34,6 +34,7 @@ function bench() {
     lacks: null as Refusal | null,
     drill: undefined as StoredMarker | undefined,
     hasServed: true,
+    isBusy: false,
     causes: [] as string[],
     isUnsure: false,
   };
@@ -62,6 +63,7 @@ function bench() {
         list: async () => ({ backups: [...world.local], faults: [] }),
         hasServed: async () => world.hasServed,
         takeFleet: async () => {
+          if (world.isBusy) return refused(refusal('backup-failed', 'Files changed.', { detail: { isBusy: true } }));
           take('main.fleet');
           return ok({ lacks: world.lacks });
         },
@@ -137,6 +139,28 @@ test('a bucket that is away and a new daemon delay the uploads, lose none, and t
   await pass(RETRY_MS.longest);
   assert.deepEqual([world.stored.length, world.causes, world.isUnsure], [4, [], false]);
   assert.deepEqual([world.local.length, second.awaited(world.local)], [2, []]);
+});
+
+test('files that change during the copy are retried quietly, and are an incident only if that lasts', async () => {
+  const { world, start, pass, subjects } = bench();
+  world.isBusy = true;
+  start();
+  await pass(MINUTE_MS);
+  assert.deepEqual([world.causes, world.isUnsure], [[], true]);
+  await pass(2 * RETRY_MS.longest);
+  assert.deepEqual([subjects(), world.causes], [[], ['offsite-failed']]);
+  world.isBusy = false;
+  await pass(RETRY_MS.longest);
+  assert.deepEqual([subjects(), world.causes], [['main.fleet'], []]);
+});
+
+test('files that change hide no failure of the bucket', async () => {
+  const { world, start, pass } = bench();
+  world.isBusy = true;
+  world.store = 'away';
+  start();
+  await pass(0);
+  assert.deepEqual(world.causes, ['offsite-failed']);
 });
 
 test('one backup that cannot be uploaded keeps no other back', async () => {

@@ -42,6 +42,9 @@ export interface UploaderDeps {
 const mayStillRun = ({ schedule }: OffsiteSettings, seenMs: number, nowMs: number): boolean =>
   nowMs < (nextTime(schedule, seenMs) ?? 0) + OVERDUE_MS;
 
+/** The fleet's files changed during their copy, which usually ends by itself. */
+const isBusy = ({ detail }: Refusal): boolean => typeof detail === 'object' && detail !== null && 'isBusy' in detail;
+
 /** Decides when the fleet is backed up and when backups are uploaded, and reports failures. */
 export class OffsiteUploader {
   readonly #deps: UploaderDeps;
@@ -60,7 +63,7 @@ export class OffsiteUploader {
   #lacks: Refusal | null = null;
   #secondMachine: string | null = null;
   #behindSinceMs: number | null = null;
-  #failure: { readonly because: string; readonly waitMs: number } | null = null;
+  #failure: { readonly because: string; readonly waitMs: number; readonly isIncident: boolean } | null = null;
   /** The names in the bucket; `null` until it has answered. */
   #stored: ReadonlySet<string> | null = null;
   #hasTried = false;
@@ -147,16 +150,18 @@ export class OffsiteUploader {
       refusal('offsite-failed', String(fault)),
     ]);
     this.#hasTried = true;
-    const [fault] = faults;
+    const fault = faults.find((one) => !isBusy(one)) ?? faults[0];
     if (fault === undefined) {
       [this.#failure, this.#behindSinceMs] = [null, null];
       return this.#lacks === null ? ok(null) : refused(this.#lacks);
     }
     const waitMs = this.#failure === null ? RETRY_MS.first : Math.min(this.#failure.waitMs * 2, RETRY_MS.longest);
-    this.#failure = { because: `${fault.reason} ${fault.remedy}`, waitMs };
+    const remedy = isBusy(fault) ? 'Idunn tries again by itself.' : fault.remedy;
+    const isIncident = !isBusy(fault) || waitMs === RETRY_MS.longest;
+    this.#failure = { because: `${fault.reason} ${remedy}`, waitMs, isIncident };
     this.#dueMs = Math.min(this.#dueMs, clock.wallMs() + waitMs);
     if (!this.#stop.signal.aborted) log(`the off-site backup failed: ${fault.reason}`);
-    return refused(fault);
+    return refused({ ...fault, remedy });
   }
 
   /** The targets' backups are uploaded even if that of the fleet fails. */
@@ -217,7 +222,7 @@ export class OffsiteUploader {
       const because = `The fleet’s backup lacks commits. ${this.#lacks.reason} Fix it, and run idunn offsite backup.`;
       causes.set('offsite-failed', because);
     }
-    if (this.#failure !== null) causes.set('offsite-failed', this.#failure.because);
+    if (this.#failure?.isIncident === true) causes.set('offsite-failed', this.#failure.because);
     const [settings, drill] = [this.#deps.settings(), this.#deps.lastDrill?.()];
     if (settings !== undefined && drill !== undefined && mayStillRun(settings, drill.atMs, nowMs)) {
       const at = new Date(drill.atMs).toISOString();

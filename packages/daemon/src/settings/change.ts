@@ -1,7 +1,7 @@
 import type { Requester } from '@idunn/authority';
 import type { ChangeSettingsRequest, SettingsSection } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { type Binding, type BindingDocument, faultsOf } from '@idunn/release';
+import { type Binding, type BindingDocument, faultsOf, pinnedRef } from '@idunn/release';
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { notesFor } from './notes.ts';
@@ -19,6 +19,8 @@ import {
 } from './save.ts';
 import { lockedSections, sectionsOf } from './sections.ts';
 import { editedText } from './text.ts';
+
+const ENDS_FAILURE = 'Idunn deploys the live version again, which clears the failed deployment.';
 
 /** Applies a form of the page, or with `dryRun` says what it would do. */
 export async function changeSettings(
@@ -45,12 +47,21 @@ export async function changeSettings(
   const dns = await preparePreviews(deps, bound.binding, binding, request);
   if (!dns.ok) return dns;
   const effects = notesFor(request, binding, fleetWith(deps, edited.value), machine.clock.wallMs());
+  const changes = changedKeys(bound.document.value, document.value);
+  const isBackToLive = isOfPlan(request) && changes.length > 0 && planned.value.difference === undefined;
+  const endsFailure = isBackToLive && (await hasFailedChange(deps, target));
   const review: ReviewedEdit = {
     schema: 'idunn.settings-change/v1',
     target,
-    changes: changedKeys(bound.document.value, document.value),
+    changes,
     ...planned.value,
-    notes: [...(connected ? [connected.value.note] : []), ...effects, ...dns.value, ...planned.value.notes],
+    notes: [
+      ...(connected ? [connected.value.note] : []),
+      ...effects,
+      ...dns.value,
+      ...planned.value.notes,
+      ...(endsFailure ? [ENDS_FAILURE] : []),
+    ],
     deployment: null,
   };
   if (request.dryRun === true) return ok(review);
@@ -59,8 +70,24 @@ export async function changeSettings(
     const stored = await secrets.set(target, [{ name, bytes: Buffer.from(value) }], by);
     if (!stored.ok) return stored;
   }
-  return saveEdit(deps, bound, { text: document.text, deploys: review.difference !== undefined, by }, review);
+  const deploys = endsFailure || review.difference !== undefined;
+  return saveEdit(deps, bound, { text: document.text, deploys, by }, review);
 }
+
+async function hasFailedChange(deps: SettingsDeps, target: string): Promise<boolean> {
+  const [{ plan, atWork }, view] = await Promise.all([readLive(deps, target), deps.parts.engine.target(target)]);
+  return plan !== undefined && atWork === undefined && view !== null && mayEndFailure(view, pinnedRef(plan));
+}
+
+interface LastAttempt {
+  readonly failed?: unknown;
+  readonly asked: { readonly ref: unknown } | null;
+  readonly freezes: readonly unknown[];
+}
+
+/** The failure of another commit must stay in sight. A freeze would hold up the deployment, and the edit with it. */
+export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: string): boolean =>
+  failed !== undefined && asked?.ref === liveRef && freezes.length === 0;
 
 function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot: boolean): Outcome<never> | null {
   const { digest: _digest, dryRun: _dryRun, reason: _reason, agreeToTerms: _terms, ...changes } = request;
@@ -74,12 +101,15 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
 }
 
 /** Only limits and the health path are part of a plan. No other form restarts the app. */
+const isOfPlan = ({ limits, healthPath }: ChangeSettingsRequest): boolean =>
+  limits !== undefined || healthPath !== undefined;
+
 async function planIfNeeded(
   deps: SettingsDeps,
   edited: BindingDocument,
-  { limits, healthPath }: ChangeSettingsRequest,
+  request: ChangeSettingsRequest,
 ): ReturnType<typeof planEdit> {
-  if (limits === undefined && healthPath === undefined) return ok({ notes: [] });
+  if (!isOfPlan(request)) return ok({ notes: [] });
   const { target } = edited.binding;
   return (await readLive(deps, target)).plan ? planEdit(deps, edited) : ok({ notes: [notRunning(target)] });
 }

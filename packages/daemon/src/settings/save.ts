@@ -62,6 +62,21 @@ export async function planEdit(
 
 export const notRunning = (target: string): string => `${target} is not running. Its next deployment applies this.`;
 
+const PAGE_NAMES: readonly (readonly [keys: RegExp, name: string])[] = [
+  [/^(?:health\.|compose\.health$|continuity\.failed_after_ms$)/, 'health check'],
+  [/^source\.(?:deploy_on_push|poll)$/, 'deploy on push'],
+  [/^source\./, 'repository'],
+  [/^compose\.limits\./, 'limits'],
+  [/^state\.backup_/, 'backups'],
+  [/^route\.compress$/, 'compression'],
+];
+
+/** Names changed keys as the page does. Any other key goes by its table. */
+export function namesOfSettings(keys: readonly string[]): string {
+  const names = keys.map((key) => PAGE_NAMES.find(([known]) => known.test(key))?.[1] ?? key.replace(/\..*/s, ''));
+  return [...new Set(names)].join(', ');
+}
+
 /** Writes the text, and applies at once what needs no deployment. */
 export async function saveEdit(
   deps: SettingsDeps,
@@ -70,7 +85,7 @@ export async function saveEdit(
   review: ReviewedEdit,
 ): Promise<Outcome<ReviewedEdit>> {
   // The history gets no value, because a variable may hold a password.
-  const name = [...new Set(review.changes.map(({ setting }) => setting.replace(/\..*/s, '')))].join(', ');
+  const name = namesOfSettings(review.changes.map(({ setting }) => setting));
   const history = text === saved.document.text ? [] : [{ kind: 'settings.changed', body: { name: name || 'text' } }];
   const applied = await applyEdit(deps, saved, { text, history, deploys, by });
   if (!applied.ok) return applied;

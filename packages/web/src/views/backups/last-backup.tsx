@@ -1,9 +1,11 @@
 import type { BackupAnswer, Backups, PossibleLoss } from '@idunn/client';
+import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
 import { Section } from '../../components/form.tsx';
 import { Ago, Prose, Refusal } from '../../components/index.ts';
 import { useFleet } from '../../live/index.ts';
+import { mayOperate, useSession } from '../../session.ts';
 import { Facts, serviceLink, type TabProps, Tag } from '../service/bits.tsx';
 import { useBackupOwner } from './owner.ts';
 
@@ -46,10 +48,10 @@ export function LastBackup({ status, version }: TabProps) {
   return <BackupFacts status={owner} version={version} />;
 }
 
-export const Loss = ({ kind, since, reason }: PossibleLoss) =>
+export const Loss = ({ kind, since, reason, advice }: PossibleLoss & { readonly advice?: ReactNode }) =>
   since === null ? (
     <>
-      <Tag tone="warn">{kind}</Tag> <Prose text={reason ?? ''} />
+      <Tag tone="warn">{kind}</Tag> {advice || <Prose text={reason ?? ''} />}
     </>
   ) : (
     <>
@@ -61,8 +63,12 @@ function BackupFacts(props: TabProps) {
   const { target, lease, backupTrial, possibleLoss, server } = props.status;
   const { listed, own, newest } = useBackups(props);
   const lacksBucket = listed?.ok && !listed.value.hasOffsite && possibleLoss?.kind === 'everything';
-  const advice = lacksBucket ? { reason: 'An admin sets up off-site backups under Settings.' } : {};
-  const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} {...advice} /> };
+  const setUp = mayOperate(useSession()) ? (
+    <Link href={serviceLink(target, { tab: 'settings' })}>Set up off-site backups</Link>
+  ) : (
+    'An admin sets up off-site backups under Settings.'
+  );
+  const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} advice={lacksBucket && setUp} /> };
   // An app's data may all be in its parts, and a silent machine lists no backups.
   if (listed === null || (lease === null && own.length === 0)) {
     return (

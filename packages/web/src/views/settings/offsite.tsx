@@ -2,14 +2,14 @@ import type { Answer, Offsite, OffsiteInitRequest } from '@idunn/client';
 import { plural, recoveryKeyText } from '@idunn/client/words';
 import { useState } from 'react';
 import { commandLine } from '../../actions/orders.ts';
-import { startTask } from '../../actions/task.tsx';
+import { startTask, TaskNotice, useTask } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 import { Command, FormDialog, Section } from '../../components/form.tsx';
 import { TextField } from '../../components/text-field.tsx';
 import { textIn } from '../../components/typed.ts';
 import { Loss } from '../backups/last-backup.tsx';
 import { Facts } from '../service/bits.tsx';
-import { Locked, OnOff, type SettingsCardProps, type SettingsDialogProps, settingsTask } from './change-dialog.tsx';
+import { Locked, OnOff, type SettingsCardProps, type SettingsDialogProps } from './change-dialog.tsx';
 
 /** A bucket that has passed the check, and the key that its backups will need. */
 interface Checked {
@@ -18,8 +18,11 @@ interface Checked {
   readonly recipient: string;
 }
 
-function backUp(target: string): void {
-  startTask(settingsTask(target), async (report) => {
+/** One upload covers all apps, so each app's card shows it. */
+const UPLOAD_TASK = 'off-site upload';
+
+function backUp(): void {
+  startTask(UPLOAD_TASK, async (report) => {
     report('Backing up all apps, and uploading…');
     const done = await post<Offsite>('/v1/offsite/backups', {});
     if (!done.ok) return { tone: 'bad', text: 'The off-site backup is not complete.', refusal: done.refusal };
@@ -32,11 +35,14 @@ function backUp(target: string): void {
 }
 
 export function OffsiteBackups({ settings, status: { possibleLoss }, button }: SettingsCardProps) {
-  const { target, offsite, locked, sections } = settings;
+  const { offsite, locked, sections } = settings;
+  const task = useTask(UPLOAD_TASK);
+  const isUploading = task?.tone === 'info';
+  const awaitsFirst = isUploading && possibleLoss?.since === null;
   const actions = (
     <>
       {offsite && (
-        <button type="button" onClick={() => backUp(target)}>
+        <button type="button" disabled={isUploading} onClick={backUp}>
           Upload now
         </button>
       )}
@@ -54,12 +60,15 @@ export function OffsiteBackups({ settings, status: { possibleLoss }, button }: S
           Status: <OnOff isOn={offsite !== null} />,
           Bucket: offsite && <code>{offsite.bucket}</code>,
           Kept: offsite && plural(offsite.keepDays, 'day'),
-          'Could be lost': offsite && possibleLoss && <Loss {...possibleLoss} />,
+          'Could be lost': offsite && possibleLoss && (
+            <Loss {...possibleLoss} advice={awaitsFirst && 'A backup is running.'} />
+          ),
         }}
       />
       {offsite?.isCovered === false && sections.includes('backups') && (
         <p className="notice warn">This app’s data is left out. It has no backup schedule, or it is excluded.</p>
       )}
+      <TaskNotice task={task} />
       <Locked reason={locked['offsite']} />
     </Section>
   );
@@ -71,7 +80,7 @@ function requestOf(form: FormData): OffsiteInitRequest {
   return { bucket: region ? `${bucket.split('?')[0]}?region=${region}` : bucket, credentials: { text } };
 }
 
-function BucketDialog({ settings: { target, offsite }, onClose }: SettingsDialogProps) {
+function BucketDialog({ settings: { offsite }, onClose }: SettingsDialogProps) {
   const [bucket, setBucket] = useState(offsite?.bucket ?? '');
   const [checked, setChecked] = useState<Checked | null>(null);
   /** Without a recipient, the daemon tests a first bucket and saves nothing. The secret key stays in this browser. */
@@ -92,7 +101,7 @@ function BucketDialog({ settings: { target, offsite }, onClose }: SettingsDialog
       command={['offsite', 'init', checked?.request.bucket ?? (bucket.trim() || 'ADDRESS')]}
       send={checked ? () => post('/v1/offsite', { ...checked.request, recipients: [checked.recipient] }) : check}
       hasNextStep={offsite === null && checked === null}
-      onDone={() => backUp(target)}
+      onDone={backUp}
       onClose={onClose}
     >
       {checked && <RecoveryKey checked={checked} />}

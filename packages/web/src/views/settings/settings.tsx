@@ -55,6 +55,8 @@ export default function Settings({ status, version }: TabProps) {
       {label}
     </button>
   );
+  // A failure is long. It stands beside Undo, because it would cover the cards if it floated.
+  const hasFailed = task?.tone === 'bad';
   const card = { settings, status, button };
   const onClose = (): void => {
     setOpened(null);
@@ -65,6 +67,11 @@ export default function Settings({ status, version }: TabProps) {
       {has('repository') && <Repository {...card} />}
       {has('deployOnPush') && <DeployOnPush {...card} />}
       {has('previews') && <PreviewSettings {...card} />}
+      {hasFailed && (
+        <div>
+          <TaskNotice task={task} />
+        </div>
+      )}
       {has('limits') && <UndoNotice {...card} task={task} />}
       {has('limits') && (
         <div className="columns">
@@ -82,7 +89,7 @@ export default function Settings({ status, version }: TabProps) {
       </div>
       {settings.grants && <Grants target={target} grants={settings.grants} />}
       {status.partOf === undefined && <DeleteApp status={status} />}
-      <TaskNotice task={task} />
+      {!hasFailed && <TaskNotice task={task} />}
       {opened && <opened.Dialog settings={opened.settings} onClose={onClose} />}
     </div>
   );
