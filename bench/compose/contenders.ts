@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { existsSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SENTENCES } from '@idunn/client/words';
 import { freePorts } from '../../scripts/lib/fleet-files.mjs';
 import { docker } from '../../tests/e2e/lib/compose-host.ts';
 import { addProject, type Project } from '../../tests/e2e/lib/compose-project.ts';
@@ -133,7 +132,7 @@ interface Event {
   readonly event: string;
   readonly step?: string;
   readonly at: string;
-  readonly wait?: { readonly what: string } | null;
+  readonly wait?: { readonly code?: string } | null;
   readonly migration?: { readonly database?: { readonly untried?: string } };
 }
 
@@ -144,9 +143,7 @@ function trialMsIn(output: string): number {
     .split('\n')
     .map((line) => JSON.parse(line) as Event);
   assert.equal(events.at(-1)?.migration?.database?.untried, undefined, 'the deployment was not rehearsed');
-  const begin = events.findIndex(
-    ({ step, wait }) => step === 'trial' || SENTENCES.wait.rehearsal.test(wait?.what ?? ''),
-  );
+  const begin = events.findIndex(({ step, wait }) => step === 'trial' || wait?.code === 'rehearsal');
   const [first, next] = [events[begin], events.slice(begin).find(({ event }) => event === 'phase')];
   assert.ok(first && next, `no trial in:\n${output}`);
   return Date.parse(next.at) - Date.parse(first.at);

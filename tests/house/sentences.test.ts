@@ -1,108 +1,43 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Decision, type DeployEvidence, decide, type EnginePorts, effectKey } from '@idunn/authority';
-import { SENTENCES } from '@idunn/client/words';
-import { absent, refusal, refused, seen } from '@idunn/kernel';
-import { run, type Scenario, twoDeploys } from '@idunn/simulator';
+import { OF_HINTS, OF_OTHER_PROGRAMS, OF_VALUES } from './lib/allowed-reads.ts';
+import { type AllowedReads, messageReadFaults } from './lib/message-reads.ts';
+import { linesOf, readRepository, repositoryOf } from './lib/repository.ts';
 
-const ROUTED = { stores: 1, routed: true };
-const ROLLOUT = { by: 'client', stages: [{ share: 25, windowMs: 500 }], minRequests: 1, settleMs: 1 } as const;
-const PASS = { success: 0.5, successDrop: null, clientErrorsRise: null, p95Ratio: null };
+const faultsIn = (source: string, allowed: AllowedReads = {}): number =>
+  messageReadFaults(repositoryOf(new Map([['packages/web/src/sample.ts', source]])), [allowed]).length;
 
-function withDeploy(scenario: Scenario, more: Partial<Scenario['deploys'][number]>): Scenario {
-  const third = { target: 'app', atMs: 3_000, behaviour: 'good', revision: 3, ...more } as const;
-  return { ...scenario, deploys: [...scenario.deploys, third] };
-}
-
-const UNMODIFIED = twoDeploys('good', { ...ROUTED, attended: true });
-const SCENARIOS: readonly Scenario[] = [
-  withDeploy(twoDeploys('good'), { revision: 1, rollback: true }),
-  withDeploy(twoDeploys('good', { ...ROUTED, migration: {} }), { newSchema: true }),
-  UNMODIFIED,
-  twoDeploys('good', { ...ROUTED, attended: true, migration: { everyRelease: true, changesIn: [] } }),
-  {
-    ...twoDeploys('good', { stores: 0, routed: true, rollout: { ...ROLLOUT, pass: PASS } }),
-    answering: { 'good/2': { errorRate: 1 } },
-  },
-  {
-    ...twoDeploys('good', { ...ROUTED, region: true }),
-    home: {
-      target: 'app',
-      moves: [
-        { atMs: 900, what: 'leaves' },
-        { atMs: 1_500, what: 'arrives' },
-      ],
-    },
-  },
-];
-
-/** A request that never ends, and a proxy that holds none and ends no share. */
-const troubled = ({ route, ...ports }: EnginePorts): EnginePorts => ({
-  ...ports,
-  route: {
-    ...route,
-    capabilities: { holdsRequests: false, countsOpenRequests: true, identifiesMember: true },
-    open: async () => seen(1),
-    drain: async () => seen(1),
-    share: async (name, order) =>
-      order === null || route.share === undefined ? refused(refusal('driver-fault', 'No.')) : route.share(name, order),
-  },
+test('no decision reads Idunn’s own sentences', () => {
+  assert.deepEqual(linesOf(messageReadFaults(readRepository(), [OF_OTHER_PROGRAMS, OF_VALUES, OF_HINTS])), []);
 });
 
-/** A request that never ends, behind a proxy that holds the others. */
-const busy = ({ route, ...ports }: EnginePorts): EnginePorts => ({
-  ...ports,
-  route: { ...route, open: async () => seen(1) },
+test('the rule finds each way to read a message', () => {
+  const reads = [
+    "refusal.reason.includes('is busy')",
+    'phase.note?.startsWith(PREFIX)',
+    "(wait?.what ?? '').endsWith('a copy')",
+    "remedy.toLowerCase().includes('run')",
+    '/is gone/.test(messageOf(error))',
+    'PATTERN.exec(incident.detail)',
+    "found.because !== 'not read'",
+    'why.reason === NO_START',
+    'SENTENCES.wait.plan.test(line)',
+  ];
+  for (const source of reads) assert.equal(faultsIn(source), 1, source);
 });
 
-/** The same evidence, with some values in one part replaced. */
-const edited = (
-  evidence: DeployEvidence,
-  part: 'answers' | 'slots',
-  change: (key: string, value: object) => unknown,
-) => ({
-  ...evidence,
-  [part]: JSON.parse(JSON.stringify(evidence[part]), change) as unknown,
+test('the rule accepts codes, marks, comments and a program’s output', () => {
+  const others = [
+    '/^host-/.test(why.code)',
+    "because === 'too-long'",
+    "hasMark(note, 'stamp')",
+    "// reason.includes('x')",
+    "stderr.includes('no such file')",
+  ];
+  for (const source of others) assert.equal(faultsIn(source), 0, source);
 });
 
-/** What the simulator leaves out: a late observer, pod or receipt, an unasked variable, and a slow effect. */
-const variants = (evidence: DeployEvidence, decision: Decision): DeployEvidence[] => [
-  { ...evidence, observer: absent },
-  { ...evidence, pods: seen({ wanted: 1, pods: [] }) },
-  edited(evidence, 'slots', (key, value) => (key === 'ready' ? null : value)),
-  ...(decision.kind === 'persist' && decision.state.phase === 'materialized'
-    ? [edited(evidence, 'answers', (key, value) => (key === 'value' ? withUnasked(value) : value))]
-    : []),
-  ...(decision.kind === 'act' ? [{ ...evidence, running: [effectKey(decision.effect)] }] : []),
-];
-
-const withUnasked = (answer: { plan?: object }): object => ({ ...answer, plan: { ...answer.plan, unasked: ['X'] } });
-
-test('the command recognizes only sentences that the daemon says', async () => {
-  const said = { wait: new Set<string>(), endsAlone: new Set<string>(), note: new Set<string>() };
-  const listening: typeof decide = (tx, evidence) => {
-    const decision = decide(tx, evidence);
-    for (const one of [decision, ...variants(evidence, decision).map((other) => decide(tx, other))]) {
-      if (one.kind === 'wait') {
-        said.wait.add(one.what);
-        said.endsAlone.add(one.remedy);
-      }
-      if (one.kind !== 'persist') continue;
-      for (const { note = '' } of one.entered) for (const part of note.split('; ')) said.note.add(part);
-    }
-    return decision;
-  };
-  for (const scenario of SCENARIOS) {
-    await run(scenario, { decide: listening });
-    await run(scenario, { decide: listening, ports: troubled });
-  }
-  await run(UNMODIFIED, { decide: listening, ports: busy });
-  const replay = async () => refused(refusal('driver-fault', 'No.'));
-  await run(UNMODIFIED, { decide: listening, ports: (ports) => ({ ...ports, replay }) });
-  const unsaid = (['wait', 'endsAlone', 'note'] as const).flatMap((kind) =>
-    Object.entries(SENTENCES[kind])
-      .filter(([, pattern]) => ![...said[kind]].some((sentence) => pattern.test(sentence)))
-      .map(([name]) => `${kind}.${name}`),
-  );
-  assert.deepEqual(unsaid, []);
+test('an entry allows a read in its own package, and is a fault once no line needs it', () => {
+  assert.equal(faultsIn("reason.includes('ENOENT')", { web: ['ENOENT'] }), 0);
+  assert.equal(faultsIn("reason.includes('ENOENT')", { cli: ['ENOENT'] }), 2);
 });

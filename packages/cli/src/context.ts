@@ -11,6 +11,7 @@ import {
   type RefusalAnswer,
   THIS_MEMBER,
 } from '@idunn/client';
+import { subcodeOf, unknownNameOf } from '@idunn/kernel/messages';
 import type { Environment } from './edge/environment.ts';
 import { exitOfRefusal } from './exit.ts';
 import { noServer } from './remote/reach.ts';
@@ -142,13 +143,11 @@ export async function openContext(environment: Environment, options: CommonOptio
   };
 }
 
-/** Matches an older daemon's error for a route or field that it does not know. */
-const NOT_UNDERSTOOD = /^(?:there is no (?:GET|POST) \/v1\/|body: Unrecognized key)/;
 const ALIGN_VERSIONS = 'The daemon is of another version than this command. idunn upgrade moves the fleet to this one.';
 
 /** Prints a refusal, as JSON on standard output or as text on standard error. Returns the exit code. */
 export function refuse(environment: Environment, json: boolean, given: DeepReadonly<RefusalAnswer>): number {
-  const isNewToDaemon = given.code === 'request-invalid' && NOT_UNDERSTOOD.test(given.reason);
+  const isNewToDaemon = subcodeOf(given) === 'unknown-route' || subcodeOf(given) === 'unknown-field';
   const { service, meant } = environment.named ?? {};
   const isUnknown = given.code === 'target-unknown';
   const refusal = { ...given, remedy: isNewToDaemon ? ALIGN_VERSIONS : (isUnknown && meant) || given.remedy };
@@ -178,7 +177,7 @@ export function withSuggestion<R extends DeepReadonly<RefusalAnswer>>(refusal: R
   if (refusal.code !== 'target-unknown' || typeof refusal.detail !== 'object' || refusal.detail === null)
     return refusal;
   const { targets } = refusal.detail as { targets?: readonly string[] };
-  const word = /(?:service|target) (\S+)$/.exec(refusal.reason)?.[1];
+  const word = unknownNameOf(refusal);
   const meant = word === undefined || targets === undefined ? null : nearest(word, targets);
   return meant === null ? refusal : { ...refusal, remedy: `Did you mean ${meant}? ${refusal.remedy}` };
 }

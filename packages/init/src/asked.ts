@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
+import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import { selectsDevelopment } from './declared/development.ts';
 import { isSetting } from './declared/documents.ts';
 import { ENV_EXAMPLES, watches } from './declared/files.ts';
@@ -78,7 +79,7 @@ export const carriedVariables = (facts: Facts, stores: readonly Store[]): readon
       isTracked(facts, posix.normalize(value)) ||
       stores.some(({ mount }) => mount && value.includes(mount));
     const isLocal = /\$|:\/\/[^.]*(?:\/|$)/.test(value) && !LOCAL.test(value);
-    return (IS_PATH.test(value) ? !isThere : isLocal) ? [] : { name, value, why: `as in ${where}` };
+    return (IS_PATH.test(value) ? !isThere : isLocal) ? [] : { name, value, why: MARKS.carried + where };
   });
 
 /**
@@ -189,7 +190,7 @@ export function withAskedVariables(
       ask(`${inFile?.isRequired === true ? inFile.where : inCode?.where} requires it`);
   }
   const isSettled = ({ name }: { readonly name: string }): boolean => variables.has(name) || asked.has(name);
-  const carried = [...variables.values()].filter(({ why }) => why.startsWith('as in '));
+  const carried = [...variables.values()].filter(({ why }) => startsWithMark(why, 'carried'));
   for (const [why, same] of Map.groupBy(carried, (one) => one.why))
     guesses.push(declaredFact(`it is given ${same.map(({ name }) => name).join(', ')}`, why));
   const unset = questions.flatMap(({ isUnsafe, about }) => (isUnsafe ? about?.variable : [])).join(', ');

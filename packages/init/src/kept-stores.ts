@@ -1,4 +1,5 @@
 import { sectionsOf, valueAt, valueIn } from '@idunn/config/toml';
+import { MARKS } from '@idunn/kernel/messages';
 import { generatedSecret } from './asked.ts';
 import { IN_IMAGE } from './dockerfile/container.ts';
 import { type AnyProposal, declaredFact, type Store, type Variable } from './model.ts';
@@ -31,10 +32,8 @@ export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): A
     const dropped = kept.filter((old) => proposal.image && proposal.stores.every(({ id }) => id !== old.id));
     return dropped.length === 0 ? proposal : { ...proposal, stores: [...dropped, ...proposal.stores] };
   }
-  const places = proposal.stores.map(({ path, mount = path }) => ` ${mount}`);
-  const others = proposal.guesses.filter(
-    ({ what }) => !(what.includes('kept') && places.some((one) => what.includes(one))),
-  );
+  const places = proposal.stores.map(({ path, mount = path }) => mount);
+  const others = proposal.guesses.filter(({ keptPath }) => !places.some((one) => keptPath?.startsWith(one)));
   return {
     ...proposal,
     stores: kept,
@@ -58,7 +57,7 @@ export function withKeptSettings(proposal: AnyProposal, recipe: string, binding:
     .flatMap(({ key: name, value: written, lead }): Variable | [] => {
       if (valueIn(sections, `secret.${name}`, 'generate') === true) return generatedSecret(name, why);
       // A value that came from a deployment file goes when that file drops it.
-      const isFromCode = wasImage && lead.includes('#') && !lead.includes('# as in ');
+      const isFromCode = wasImage && lead.includes('#') && !lead.includes(`# ${MARKS.carried}`);
       if (isFromCode && typeof written === 'string' && !written.includes('{')) return { name, value: written, why };
       const value = typeof written === 'string' ? written : `{${String(valueAt(written, ['slot']))}}`;
       return value.includes('{state-') && ids.some((id) => value.includes(`:${id}}`)) ? { name, value, why } : [];

@@ -16,6 +16,8 @@ export interface Guess {
   readonly because: string;
   /** The id of the build step with which it stands or falls. Not shown. */
   readonly step?: string;
+  /** The path that it says is kept as state. Not shown. */
+  readonly keptPath?: string;
 }
 
 /** A line of code may run only under a condition, or never. So what cites one is no more than a suspicion. */
@@ -40,6 +42,8 @@ export interface Doubt {
     readonly variable?: string;
     /** The field of a recipe or a binding whose edit settles it. */
     readonly field?: { readonly target: string; readonly path: readonly string[] };
+    /** The deployment file that could not be used. */
+    readonly unusableFile?: string;
     readonly isOfMigration?: true;
     readonly isOfDevelopment?: true;
     /** The file whose translation settles it. */

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { MARKS } from '@idunn/kernel/messages';
 import { LOGS, SETTINGS_FILE, USUAL_VOLUME } from './declared/files.ts';
 import { declaredOf } from './declared/index.ts';
 import { type Facts } from './facts.ts';
@@ -89,7 +90,11 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
     if (file) state.stores.push({ id: 'database', kind: 'sqlite', path: `${store.path}/${file}` });
     // A driver may resolve a relative URL against another directory.
     for (const { name, value: text, where: at } of leading.filter((one) => mount === null || one.value?.includes(':')))
-      variables.push({ name, value: (text ?? '').replace(inside, `$1{state-path:${store.id}}`), why: `as in ${at}` });
+      variables.push({
+        name,
+        value: (text ?? '').replace(inside, `$1{state-path:${store.id}}`),
+        why: MARKS.carried + at,
+      });
   }
   const stores = [...settings.stores, ...state.stores];
   return { ...settings, guesses: state.guesses, stores, variables, scratch: [...scratch] };

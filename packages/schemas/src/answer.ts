@@ -9,9 +9,9 @@ export type Answer<T> =
 
 export const answered = <T>(value: T): Answer<T> => ({ ok: true, value });
 
-export const declined = (code: string, reason: string, remedy: string): Answer<never> => ({
+export const declined = (code: string, reason: string, remedy: string, detail?: JSONType): Answer<never> => ({
   ok: false,
-  refusal: { code, reason, remedy },
+  refusal: { code, reason, remedy, ...(detail !== undefined && { detail }) },
 });
 
 /** A document for code that only reads it. */

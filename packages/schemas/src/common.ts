@@ -33,6 +33,12 @@ export const waitNote = z.object({
   /** `null` if the wait has no deadline and only the remedy ends it. */
   until: instant.nullable(),
   remedy: z.string(),
+  /** Names the usual waits, such as `seal` or `rehearsal`. Later versions may add codes. */
+  code: z.exactOptional(z.string()),
+  /** Whether the remedy only says that the wait ends without an operator. Versions up to 0.2.0 omit it. */
+  endsAlone: z.exactOptional(z.boolean()),
+  /** A refusal or a full disk prolongs the wait. */
+  hasFault: z.exactOptional(z.boolean()),
 });
 
 export const outcomeName = z.enum([

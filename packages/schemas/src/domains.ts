@@ -71,6 +71,8 @@ export const routeChange = z.object({
   target: z.string(),
   /** What has changed, and what follows from it, in sentences. */
   notes: z.array(z.string()),
+  /** Those of `notes` that only name an added domain or the new address. */
+  addressNotes: z.exactOptional(z.array(z.string())),
   /** The records of each added name. */
   dns: z.array(dns),
   /** The deployment of the live commit that applies the change. `null` if the change is only saved. */

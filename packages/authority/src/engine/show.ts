@@ -21,7 +21,8 @@ export const isoAtMs = (atMs: number, now: Moment): string => isoAt({ wallMs: no
 export function noteOf(waiting: { readonly wait: Wait; readonly since: Moment }, now: Moment): WaitNote {
   const { wait, since } = waiting;
   const until = wait.untilMs === null ? null : isoAtMs(wait.untilMs, now);
-  return { what: wait.what, since: isoAt(since), until, remedy: wait.remedy };
+  const { what, remedy, code, endsAlone = false, hasFault } = wait;
+  return { what, since: isoAt(since), until, remedy, endsAlone, ...(code && { code }), ...(hasFault && { hasFault }) };
 }
 
 type PhaseEvent = Omit<Extract<TransactionEvent, { event: 'phase' }>, 'at' | 'target' | 'transaction'>;

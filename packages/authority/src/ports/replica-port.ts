@@ -9,7 +9,12 @@ export interface FurtherReplica {
   readonly record: TargetRecord | null;
   /** The transaction that the current command has begun on this replica. */
   readonly order: TransactionRecord | null;
-  readonly waitsOn: { readonly what: string; readonly remedy: string; readonly untilMs: number | null } | null;
+  readonly waitsOn: {
+    readonly what: string;
+    readonly remedy: string;
+    readonly untilMs: number | null;
+    readonly endsAlone?: boolean;
+  } | null;
 }
 
 export type ReplicaOrder =

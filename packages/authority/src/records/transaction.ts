@@ -1,3 +1,4 @@
+import { MARKS } from '@idunn/kernel/messages';
 import { z } from 'zod';
 import { OUTCOMES } from '../model/phase.ts';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema, refusalSchema, requesterShape } from './fields.ts';
@@ -120,9 +121,9 @@ export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { pha
 
 export const WARNING_LIMIT = 8;
 /** Begins a warning that the first deployment has given already, so that only a failure repeats it. */
-export const POSSIBLE_CAUSE = 'A possible cause: ';
+export const POSSIBLE_CAUSE = MARKS.possibleCause;
 /** Begins a warning that is untrue after a failure. The result of a success has it without these words. */
-export const IF_LIVE = 'If this goes live: ';
+export const IF_LIVE = MARKS.ifLive;
 /** Warnings for the operator. None of them fails the transaction. */
 export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();
 

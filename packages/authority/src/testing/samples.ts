@@ -1,9 +1,9 @@
 import type { Plan, SealedRelease } from '@idunn/config';
-import { absent, type Digest, digestBytes, digestJson, type Moment, seen, unknown } from '@idunn/kernel';
+import { absent, type Digest, digestBytes, digestJson, type Moment, seen } from '@idunn/kernel';
 import { type Activation, deriveExpected, incarnationKey, type ObservedRuntime } from '@idunn/readiness';
 import { effectKey } from '../decisions/steps/effect-keys.ts';
 import type { Effect, EffectAnswer } from '../decisions/steps/effects.ts';
-import type { ActivationEvidence, DeployEvidence } from '../decisions/steps/evidence.ts';
+import { type ActivationEvidence, type DeployEvidence, NOT_READ } from '../decisions/steps/evidence.ts';
 import type { Freeze } from '../ports/freeze-port.ts';
 import type { LeaseRows, OwnerClaim } from '../ports/lease-port.ts';
 import type { Correlation } from '../ports/observer-port.ts';
@@ -277,7 +277,7 @@ export const evidence = (more: Partial<DeployEvidence> = {}): DeployEvidence => 
   claim: absent,
   consent: null,
   rows: seen(rows(4, 'act-old')),
-  holder: { issued: true, found: unknown('not read') },
+  holder: { issued: true, found: NOT_READ },
   route: absent,
   others: seen([]),
   ...more,

@@ -7,6 +7,7 @@ import {
   declined,
   type RefusalAnswer,
 } from '@idunn/client';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { zoneWarning } from '@idunn/kernel/text';
 import { type AppPart, movedLine, readParts, staysAsItIs } from '../apps/members.ts';
 import { type CommonOptions, type Context, openContext, refuse, show } from '../context.ts';
@@ -211,7 +212,7 @@ async function oneByOne(context: Context, batch: BatchRequest, options: FollowOp
   return worstExit(exits);
 }
 
-const lacksBatches = ({ reason }: RefusalAnswer): boolean => reason.startsWith('there is no POST /v1/batches');
+const lacksBatches = (why: RefusalAnswer): boolean => subcodeOf(why) === 'unknown-route';
 
 const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
   lacksBatches(why)

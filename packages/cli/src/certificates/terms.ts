@@ -1,4 +1,5 @@
 import type { Answer } from '@idunn/client';
+import { subcodeOf } from '@idunn/kernel/messages';
 import type { Context } from '../context.ts';
 import { agrees } from '../render/confirm.ts';
 
@@ -9,6 +10,6 @@ export async function withConsent<T>(
   send: (agreeToTerms: boolean) => Promise<Answer<T>>,
 ): Promise<Answer<T>> {
   const answer = await send(hasAgreed === true);
-  if (answer.ok || json || !answer.refusal.remedy.includes('--agree-to-terms')) return answer;
+  if (answer.ok || json || subcodeOf(answer.refusal) !== 'terms-not-agreed') return answer;
   return (await agrees(environment, `${answer.refusal.reason} Do you agree?`)) ? send(true) : answer;
 }

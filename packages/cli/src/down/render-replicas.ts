@@ -1,4 +1,5 @@
 import type { CommandRequest, OutcomeEvent, TargetStatus } from '@idunn/client';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { duration, plural, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
@@ -11,7 +12,10 @@ export function replicasHeadline(
   request?: CommandRequest['kind'],
 ): string | null {
   const [signs, name, took] = [signsOf(style), style.bold(target), duration(durationMs)];
-  if (refusal?.code === 'replica-failed' || (outcome === 'cancelled' && refusal?.reason.includes(' in scaling.'))) {
+  if (
+    refusal?.code === 'replica-failed' ||
+    (outcome === 'cancelled' && refusal !== null && subcodeOf(refusal) === 'cancelled-in-scaling')
+  ) {
     return `${style.bad(`${signs.no} ${outcome}:`)} ${name} serves, but not every replica has followed (${took}).`;
   }
   if (request !== 'scale' || refusal !== null) return null;

@@ -1,10 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FLEET_FILE, type RefusalAnswer } from '@idunn/client';
+import { subcodeOf } from '@idunn/kernel/messages';
 import type { Context } from '../context.ts';
-
-/** Matches a missing socket, or one with no listener. A daemon that hangs or belongs to another user is not missing. */
-const IS_MISSING = /: (?:it is not there|no process listens on it)$/;
 
 /**
  * On a terminal, offers to start a missing daemon, and starts it. Returns why the command cannot continue, or `null` if
@@ -17,7 +15,7 @@ export async function offerDaemon(context: Context, { plain }: { plain?: boolean
   const running = await client.version();
   if (running.ok) return null;
   const { refusal } = running;
-  if (refusal.code !== 'daemon-unreachable' || !IS_MISSING.test(refusal.reason)) return refusal;
+  if (subcodeOf(refusal) !== 'daemon-missing') return refusal;
   // Another user's daemon has its socket elsewhere, and may be running.
   if ((await stat(join(located.directory, FLEET_FILE))).uid !== environment.user.uid) return refusal;
   const { whyNotStarted } = await import('../edge/daemon-away.ts');

@@ -1,5 +1,5 @@
 import type { WaitNoteAnswer } from '@idunn/client';
-import { SENTENCES } from '@idunn/client/words';
+import { waitFacts } from '@idunn/kernel/messages';
 import { duration, plural, stageText, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
@@ -49,11 +49,13 @@ function currentText(line: PhaseLine, nowMs: number, style: Style): string {
 }
 
 /** Describes a wait: its cause, its start, its deadline and its remedy. */
-export function waitText({ what, since, until, remedy }: WaitNoteAnswer): string {
+export function waitText(wait: WaitNoteAnswer): string {
+  const { what, since, until, remedy } = wait;
+  const { code, endsAlone } = waitFacts(wait);
   // A rehearsal's wait carries the build's deadline, and names its own, much shorter one.
-  const isOwn = SENTENCES.wait.rehearsal.test(what);
+  const isOwn = code === 'rehearsal';
   const limit = until === null ? ', without a limit' : isOwn ? '' : `, until ${timeOf(until)} at most`;
-  const ending = remedy.startsWith('it ') ? remedy : `what to do: ${remedy}`;
+  const ending = endsAlone ? remedy : `what to do: ${remedy}`;
   return printable(`on ${withoutStop(what)}, since ${timeOf(since)}${limit}; ${withoutStop(ending)}`);
 }
 

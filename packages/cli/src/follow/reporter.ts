@@ -1,5 +1,6 @@
 import type { CommandRequest, EventAnswer, RolloutLine, StagedStatus } from '@idunn/client';
 import { mayHaveRun } from '@idunn/client/database-words';
+import { startsWithMark } from '@idunn/kernel/messages';
 import type { Environment } from '../edge/environment.ts';
 import { stageText } from '../render/format.ts';
 import { printable, printJson, printLines } from '../render/print.ts';
@@ -180,7 +181,8 @@ function liveReporter(environment: Environment, start: TransactionProgress): Rep
       }
       const { step } = progress;
       // A cache message is replaced immediately and would never be seen, so print it permanently.
-      const isCached = step?.step !== before.step?.step && (step?.step === 'cache' || step?.text.startsWith('reused '));
+      const isCached =
+        step?.step !== before.step?.step && (step?.step === 'cache' || startsWithMark(step?.text, 'reused'));
       if (step !== null && (isCached || isOfRollout(followed))) {
         printLines(out, [`      ${step.step}: ${printable(step.text)}`]);
       }

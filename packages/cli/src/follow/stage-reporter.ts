@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { isNotable, type PassedStage, passedStages, STAGE_WIDTH } from '@idunn/client/steps';
 import { shownStep } from '@idunn/client/words';
+import { isCachedStep } from '@idunn/kernel/messages';
 import type { Environment } from '../edge/environment.ts';
 import { abridged, plural, span, stageText } from '../render/format.ts';
 import { printable } from '../render/print.ts';
@@ -68,7 +69,7 @@ function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): str
 function remarkLines(told: Reported, style: Style): string[] {
   if (told.kind !== 'event' || told.event.event !== 'progress') return [];
   const { step, text } = told.event;
-  const isRemark = ['busy', 'cache', 'rollout'].includes(step) || /^reused .* from the cache: /.test(text);
+  const isRemark = ['busy', 'cache', 'rollout'].includes(step) || isCachedStep(text);
   return isRemark ? [style.dim(`    ${step}: ${printable(text)}`)] : [];
 }
 

@@ -1,11 +1,10 @@
 import type { WaitNoteAnswer } from '@idunn/client';
 import { ordinaryWait } from '@idunn/client/steps';
-import { matchesAny, SENTENCES, withoutLaunchIds } from '@idunn/client/words';
+import { withoutLaunchIds } from '@idunn/client/words';
+import { waitFacts } from '@idunn/kernel/messages';
 import { span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
-
-const { wait: WAIT } = SENTENCES;
 
 export function ordinaryText(wait: WaitNoteAnswer): string | null {
   const text = ordinaryWait(wait);
@@ -23,9 +22,10 @@ export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Sty
   const limit = wait.until === null ? '' : ` (at most ${span(Math.max(0, Date.parse(wait.until) - nowMs))} more)`;
   const ordinary = ordinaryText(wait);
   if (ordinary !== null) {
+    const { code } = waitFacts(wait);
     const isWorthIt = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
     // A rehearsal's wait carries the build's deadline, and its own timeout ends it much sooner.
-    const showsLimit = lastedMs >= LONG_MS && !matchesAny(wait.what, [WAIT.rehearsal, WAIT.migrationRehearsal]);
+    const showsLimit = lastedMs >= LONG_MS && code !== 'rehearsal' && code !== 'migration-rehearsal';
     return isWorthIt ? [style.dim(ordinary + (showsLimit ? limit : ''))] : [];
   }
   if (wait.until !== null && lastedMs < NOTICED_AFTER_MS) return [];

@@ -4,7 +4,6 @@ import {
   type AnyProposal,
   type Facts,
   freePort,
-  NO_START,
   propose,
   proposeAny,
   proposeWithParts,
@@ -19,6 +18,7 @@ import {
 import { placeInFleet } from '@idunn/install/setup';
 import { exists } from '@idunn/install/system';
 import { ownInstallation } from '@idunn/kernel/helper';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { boundCluster } from '../bound.ts';
 import { type CommonOptions, refuse } from '../context.ts';
 import { groupsOfDaemon } from '../doctor/programs.ts';
@@ -203,7 +203,7 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
   const proposed = proposeWithParts(facts, wishes);
   if (proposed.ok || wishes.start.length > 0) return proposed;
   // Any other refusal is a fault that a start command cannot fix.
-  if (proposed.refusal.reason !== NO_START) return proposed;
+  if (subcodeOf(proposed.refusal) !== 'no-start-command') return proposed;
   const said = await environment.ask(
     'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
       'python3 app.py {port}): ',

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { type Answer, declined, FLEET_FILE } from '@idunn/client';
 import { placeInFleet } from '@idunn/install/setup';
 import { writeOnce } from '@idunn/install/system';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { type CommonOptions, type Context, openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
@@ -13,7 +14,7 @@ const FOR_A_SERVER = 'For the dashboard of a server, run idunn open --host USER@
 export async function openStarted(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   let opened = await openContext(environment, options);
   // A named fleet that does not exist is a mistake, not a request for a new one.
-  if (!opened.ok && opened.refusal.code === 'fleet-not-found' && opened.refusal.reason.startsWith('no fleet:')) {
+  if (!opened.ok && subcodeOf(opened.refusal) === 'no-fleet-named') {
     if (environment.root) {
       const remedy = `${FOR_A_SERVER} To make this machine a server, run idunn setup and then idunn open.`;
       return declined('fleet-not-found', opened.refusal.reason, remedy);

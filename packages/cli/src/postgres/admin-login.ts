@@ -3,6 +3,7 @@ import { type Answer, answered, type DoctorCheck, declined, type PostgresCheck }
 import { findServer, isForeignRole, newAdmin, runAsOwner } from '@idunn/install/postgres';
 import { sudoCaller } from '@idunn/install/system';
 import { catalogue, SERVERS, type ServerKind } from '@idunn/kernel';
+import { subcode, subcodeOf } from '@idunn/kernel/messages';
 import { type Context, openContext, refuse, withSuggestion } from '../context.ts';
 import { renderDoctor } from '../doctor/render.ts';
 import type { Environment } from '../edge/environment.ts';
@@ -105,7 +106,7 @@ export async function setUpAgain(
   if (isLoginBad && port !== undefined) {
     const made = await storeNewAdmin(context, before.value, { ...options, port });
     // The remedy may name an option of `postgres setup`.
-    const isForSetup = !made.ok && /--(?:port|replace)/.test(made.refusal.remedy);
+    const isForSetup = !made.ok && subcodeOf(made.refusal) === 'needs-setup-option';
     if (!made.ok) return isForSetup ? declined(made.refusal.code, made.refusal.reason, otherServer) : made;
     if (!context.json)
       printLines(context.environment.err, [`Set up the ${SERVERS[kind].title} server on port ${port} for ${target}.`]);
@@ -163,7 +164,8 @@ async function createAdmin(
   const remedy = isForeignRole(said)
     ? 'If another fleet uses it, set another id in [state] of this binding. Otherwise add --replace.'
     : `Correct that, or give the output of ${printing} --port ${server.value.port} to psql as a superuser.`;
-  return declined('postgres-not-set-up', `Idunn’s role was not created: ${said.replaceAll(/\s+/g, ' ')}`, remedy);
+  const reason = `Idunn’s role was not created: ${said.replaceAll(/\s+/g, ' ')}`;
+  return declined('postgres-not-set-up', reason, remedy, subcode('needs-setup-option'));
 }
 
 const render = ({ target, secret, role, checks }: SetupReport, works: boolean, style: Style): string[] => [

@@ -1,6 +1,7 @@
 // The options of `up` that change the binding of a project which exists. A repeated command changes nothing.
 import { type Answer, answered, declined } from '@idunn/client';
 import { settingOfFiles } from '@idunn/init';
+import { subcodeOf } from '@idunn/kernel/messages';
 import type { Context } from '../context.ts';
 import { giveValues } from '../deploy/image.ts';
 import { renderDns } from '../domains/render.ts';
@@ -77,13 +78,14 @@ export async function addDomains(
   if (add.length === 0) return answered(null);
   const send = (agreeToTerms: boolean) => client.changeDomains(target, { add, deploys: false, agreeToTerms });
   let saved = await send(options.agreeToTerms === true);
-  if (!saved.ok && saved.refusal.remedy.includes('--agree-to-terms')) {
+  if (!saved.ok && subcodeOf(saved.refusal) === 'terms-not-agreed') {
     const agreed = await dialogueOf(environment, options)?.confirm(`${saved.refusal.reason} Do you agree?`, false);
     if (agreed?.ok === true && agreed.value) saved = await send(true);
   }
   if (!saved.ok) return saved;
   // The old address may be only a draft's. The other notes name the variables that follow the domain.
-  const notes = saved.value.notes.filter((note) => !/^(?:Added|The address of) /.test(note));
+  const { addressNotes = [] } = saved.value;
+  const notes = saved.value.notes.filter((note) => !addressNotes.includes(note));
   if (!json) printLines(environment.err, [...notes, ...renderDns(saved.value, style)]);
   return options.port === undefined ? saved : client.changeProject(target, { route: { port: options.port } });
 }

@@ -37,7 +37,7 @@ export async function addAccess(
   const targets = (await boundTargets(fleet)) ?? [];
   if (!targets.includes(target)) {
     const unknown = refusal('target-unknown', `this fleet has no binding for the service ${target}`, {
-      detail: { targets },
+      detail: { targets, unknownName: target },
     });
     return refuse(environment, json, withSuggestion(unknown));
   }

@@ -1,5 +1,6 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { type Code, refusal } from '@idunn/kernel';
+import { subcodeOf } from '@idunn/kernel/messages';
 
 /** The result of an ssh process that sent no greeting. */
 export interface SshEnd {
@@ -29,8 +30,7 @@ export const remoteRefusal = (code: Code, reason: string): RefusalAnswer => ({
   remedy: refusal(code, reason).remedy,
 });
 
-export const isAnothersDaemon = ({ code, reason }: RefusalAnswer): boolean =>
-  code === 'daemon-unreachable' && reason.endsWith('belongs to another user');
+export const isAnothersDaemon = (why: RefusalAnswer): boolean => subcodeOf(why) === 'daemon-of-another-user';
 
 function causeOf(url: string, { exitCode, err }: SshEnd): [Code, string] {
   if (exitCode === SSH_FAILED && /Host key verification failed/.test(err)) {

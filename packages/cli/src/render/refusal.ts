@@ -8,6 +8,8 @@ type Detail = DeepReadonly<RefusalAnswer>['detail'];
 
 /** The maximum lines shown of logs, probe bodies and similar output. `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
+/** These fields of a detail are for code, or get a line of their own. */
+const UNLISTED: ReadonlySet<string> = new Set(['errorLine', 'subcode', 'unknownName']);
 
 const codeFor = (code: string, { isBrief }: Style): string => (isBrief ? shownCode(code) : code);
 
@@ -69,7 +71,7 @@ function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   if (typeof detail !== 'object') return [`${indent}${printable(String(detail))}`];
   if (Array.isArray(detail)) return renderList(detail, indent, style);
   return Object.entries(detail).flatMap(([key, value]) => {
-    if (key === 'errorLine' || (style.isBrief && key === 'epoch')) return [];
+    if (UNLISTED.has(key) || (style.isBrief && key === 'epoch')) return [];
     const name = style.dim(`${wordsOf(key)}:`);
     if (value === null) return [`${indent}${name} none`];
     if (typeof value !== 'object') return multiline(`${indent}${name} `, `${indent}  `, String(value));

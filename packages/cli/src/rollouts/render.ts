@@ -1,5 +1,6 @@
 import type { PlannedPolicy, StagedStatus, WaitNoteAnswer } from '@idunn/client';
 import { isInStages, passRules, percent, span, stageText, unitOf } from '@idunn/client/words';
+import { waitFacts } from '@idunn/kernel/messages';
 import { duration, short, timeOf } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { renderRefusal } from '../render/refusal.ts';
@@ -10,8 +11,7 @@ type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
 
 /** True for the engine's note about an ordinary window, which says less than `stageText` and `stageLines`. */
-export const isWindowWait = (wait: WaitNoteAnswer | null): boolean =>
-  wait?.what.startsWith('the window of stage') === true;
+export const isWindowWait = (wait: WaitNoteAnswer | null): boolean => waitFacts(wait).code === 'rollout-window';
 
 function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides, style?: Style): string[] {
   return table(

@@ -57,7 +57,7 @@ async function narrowed(
       code: 'target-unknown',
       reason: `the fleet ${found.fleet} has no service ${target}`,
       remedy: 'Run idunn status to see the services.',
-      detail: { targets: whole.value.targets.map((one) => one.target) },
+      detail: { targets: whole.value.targets.map((one) => one.target), unknownName: target },
     },
   };
 }

@@ -171,7 +171,7 @@ async function unknownTarget(
   const traces = await Promise.allSettled([access(file), access(join(directories.logs, target))]);
   if (traces.some(({ status }) => status === 'fulfilled') || (await client.inspect(target)).ok) return null;
   const reason = `this fleet has no binding for the service ${target}`;
-  return withSuggestion(refusal('target-unknown', reason, { detail: { targets } }));
+  return withSuggestion(refusal('target-unknown', reason, { detail: { targets, unknownName: target } }));
 }
 
 async function storeOf(

@@ -3,6 +3,7 @@ import { realpath } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type Answer, answered, boundSource, declined } from '@idunn/client';
 import { RECIPE } from '@idunn/init';
+import { hasMark } from '@idunn/kernel/messages';
 import type { Context } from '../context.ts';
 import { push } from '../deploy/push.ts';
 import { type RecipeGit, recipeGit } from '../edge/recipe-git.ts';
@@ -21,7 +22,7 @@ import { giveValues } from './values.ts';
  */
 export type CommitRoute = 'pushed' | 'read' | 'origin' | 'none';
 
-export const isByInit = (recipe: string | null): boolean => recipe?.includes('Written by idunn init') === true;
+export const isByInit = (recipe: string | null): boolean => hasMark(recipe, 'generatedByInit');
 
 export async function hasNoOrigin(client: Context['client'], target: string): Promise<boolean> {
   const pushes = await client.pushes(target);

@@ -1,4 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
+import { subcode } from '@idunn/kernel/messages';
 import { readTextFile } from '@idunn/kernel/text';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { readToml } from './toml.ts';
@@ -59,6 +60,7 @@ async function findFleet(request: LocateRequest): Promise<Answer<Located>> {
       `and no ${FLEET_FILE} is in ${configuration} or /etc/idunn`,
     'Name the directory that holds fleet.toml with --fleet or IDUNN_FLEET. ' +
       'For a server, add --host USER@SERVER, or run idunn setup --host USER@SERVER once in a repository.',
+    subcode('no-fleet-named'),
   );
 }
 

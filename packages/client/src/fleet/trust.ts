@@ -20,7 +20,7 @@ export async function relocationRemedy(directory: string): Promise<string | null
   const [real, status] = await Promise.all([realpath(directory), stat(directory)]).catch(() => []);
   if (process.geteuid?.() !== 0 || real === undefined || status?.uid !== 0) return null;
   const trust = new PathTrust();
-  if ((await trust.check(directory))?.mend.startsWith('move it') !== true) return null;
+  if ((await trust.check(directory))?.needsMove !== true) return null;
   if ((await trust.check(real)) === null) return `It leads to ${real}. Name that: --fleet ${quotedPath(real)}`;
   // The bindings contain the path as it was typed, so keep any link above the fleet in it.
   const from = (await lstat(directory)).isSymbolicLink() ? real : directory;

@@ -1,5 +1,5 @@
+import { hasMark, MARKS, type MarkName, startsWithMark, type WaitCode, waitFacts } from '@idunn/kernel/messages';
 import type { EventAnswer, OutcomeEvent, WaitNoteAnswer } from '@idunn/schemas';
-import { matchesAny, SENTENCES } from '../format.ts';
 import { replayIn } from './step-text.ts';
 
 /** The user-facing stages, in the order in which a deployment can pass through them. */
@@ -64,12 +64,11 @@ const OF_PHASE: Readonly<Record<string, StageName>> = {
 };
 
 /** These stages have no phase of their own. Only their waits reveal them. */
-const { rehearsal, migrationRehearsal, replay, drain, firstReading, firstPresence, pods, rolloutStage } =
-  SENTENCES.wait;
-const REHEARSAL = [rehearsal, migrationRehearsal];
-const LAUNCH = [firstReading, firstPresence, pods];
+const isRehearsal = (code?: WaitCode): boolean => code === 'rehearsal' || code === 'migration-rehearsal';
+const isLaunch = (code?: WaitCode): boolean => code === 'first-report' || code === 'pods';
+const isRollout = (code?: WaitCode): boolean => code === 'rollout-window' || code === 'rollout-operator';
 
-const SKIPPED = [SENTENCES.note.notApplicable, SENTENCES.note.retained];
+const SKIPPED: readonly MarkName[] = ['notApplicable', 'retained'];
 
 /** The stage of a transaction when only its current state is known, as in a status. */
 export function stageAt(
@@ -78,11 +77,12 @@ export function stageAt(
   migrates: boolean,
   isProject: boolean = false,
 ): StageName | undefined {
-  if (phase === 'sealed' && matchesAny(wait?.what ?? '', REHEARSAL)) return 'rehearsal';
-  if (replay.test(wait?.what ?? '')) return 'real requests';
-  if (drain.test(wait?.what ?? '')) return 'slow requests';
+  const { code } = waitFacts(wait);
+  if (phase === 'sealed' && isRehearsal(code)) return 'rehearsal';
+  if (code === 'replay') return 'real requests';
+  if (code === 'drain') return 'slow requests';
   const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
-  if (!isBeforeStart || matchesAny(wait?.what ?? '', LAUNCH)) return OF_PHASE[phase];
+  if (!isBeforeStart || isLaunch(code)) return OF_PHASE[phase];
   return isProject ? 'snapshot' : migrates ? 'migrate' : 'start';
 }
 
@@ -97,7 +97,7 @@ export function trialIn(
 /** What the progress of a project's rehearsal says, before its findings are known. */
 export function trialOfEvent(event: EventAnswer | null): StageHistory['trial'] {
   if (event?.event !== 'progress' || event.step !== 'trial') return undefined;
-  return event.text === 'not tried' ? 'not tried' : 'tried';
+  return event.text === MARKS.notTried ? 'not tried' : 'tried';
 }
 
 interface Known {
@@ -112,8 +112,9 @@ export function advance(
   { phases, wait, outcome }: Known,
   event: EventAnswer | null,
 ): StageHistory {
-  const skipsCommand = phases.some(({ note }) => SENTENCES.note.commandSkipped.test(note ?? ''));
-  const migrates = !skipsCommand && (before.migrates || migrationRehearsal.test(wait?.what ?? ''));
+  const awaited = waitFacts(wait).code;
+  const skipsCommand = phases.some(({ note }) => hasMark(note, 'commandSkipped'));
+  const migrates = !skipsCommand && (before.migrates || awaited === 'migration-rehearsal');
   // The findings come only with the outcome. Until then, the trial's own progress tells.
   const reported = trialOfEvent(event);
   const trial = reported ?? before.trial;
@@ -134,14 +135,14 @@ export function advance(
     if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
     // Requests that were sent in the rehearsal may cause no wait of their own.
     if (replayIn([note]) !== null) enter('real requests', atMs);
-    const isSkipped = OF_PHASE[phase] === 'build' && matchesAny(note ?? '', SKIPPED);
+    const isSkipped = OF_PHASE[phase] === 'build' && SKIPPED.some((mark) => startsWithMark(note, mark));
     if (!isSkipped) enter(stageAt(phase, null, migrates, isProject), atMs);
   }
   const phase = phases.at(-1)?.phase ?? '';
-  if (wait !== null && matchesAny(wait.what, [...REHEARSAL, replay, drain, ...LAUNCH])) {
+  if (wait !== null && (isRehearsal(awaited) || isLaunch(awaited) || awaited === 'replay' || awaited === 'drain')) {
     enter(stageAt(phase, wait, migrates, isProject), Date.parse(wait.since));
   }
-  if (wait !== null && phase === 'warming' && rolloutStage.test(wait.what)) enter('roll out', Date.parse(wait.since));
+  if (wait !== null && phase === 'warming' && isRollout(awaited)) enter('roll out', Date.parse(wait.since));
   if (event !== null && reported !== undefined) enter('rehearsal', Date.parse(event.at));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
@@ -177,6 +178,6 @@ const NOTABLE_MS = 3_000;
 /** Whether a finished stage keeps a line. Only what was tried gets a tick. */
 export function isNotable({ name, hasFailed, tookMs, isUntried }: PassedStage, phases: Known['phases']): boolean {
   if (isUntried) return false;
-  if (name === 'real requests') return !phases.some(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''));
+  if (name === 'real requests') return !phases.some(({ note }) => startsWithMark(note, 'notReplayed'));
   return !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;
 }

@@ -1,51 +1,52 @@
+import { hasMark, type MarkName, startsWithMark, type WaitCode, waitFacts } from '@idunn/kernel/messages';
 import type { OutcomeEvent, TargetStatus, WaitNoteAnswer } from '@idunn/schemas';
-import { abridged, duration, matchesAny, plural, SENTENCES, withoutLaunchIds } from '../format.ts';
+import { abridged, duration, plural, withoutLaunchIds } from '../format.ts';
 
 /** Rounded to a tenth of a second, which is precise enough for a deployment. */
 export const seconds = (ms: number): string =>
   ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
 
-const { note: NOTE, wait: WAIT, endsAlone } = SENTENCES;
 /** Notes that only explain a phase. Every other note is for the user. */
-const OF_A_PHASE = [NOTE.notApplicable, NOTE.nothingLeaves, NOTE.retained, NOTE.stamp];
+const OF_A_PHASE: readonly MarkName[] = ['notApplicable', 'nothingLeaves', 'retained', 'stamp'];
 const WITHOUT_NOTES = /^(?:aborting|returning)$/;
-/** Omitted, because the expected pause next to it says the same in plainer words. */
-const WRITE_GAP = NOTE.writeGap;
-const WARNINGS = [NOTE.unasked, NOTE.willFail];
 
 /** The warnings and forecasts of a deployment so far. */
 export function notesOf(
   phases: readonly { readonly phase: string; readonly note: string | null }[],
 ): { readonly note: string; readonly isWarning: boolean }[] {
   return phases.flatMap(({ phase, note: whole }) => {
+    // The write gap is omitted, because the expected pause next to it says the same in plainer words.
     const note = whole
       ?.split('; ')
-      .filter((part) => !WRITE_GAP.test(part))
+      .filter((part) => !hasMark(part, 'writeGap'))
       .join('; ');
-    if (!note || matchesAny(note, OF_A_PHASE) || WITHOUT_NOTES.test(phase)) return [];
-    return [{ note, isWarning: matchesAny(note, WARNINGS) }];
+    if (!note || OF_A_PHASE.some((mark) => startsWithMark(note, mark)) || WITHOUT_NOTES.test(phase)) return [];
+    return [{ note, isWarning: startsWithMark(note, 'unasked') || hasMark(note, 'willFail') }];
   });
 }
 
 /** Plain descriptions of the waits that every deployment has. An empty text means that the stage name is enough. */
-const ORDINARY: readonly (readonly [readonly RegExp[], string])[] = [
-  [[WAIT.plan], 'reading the commit and its recipe'],
-  [[WAIT.tree, WAIT.seal, WAIT.replay], ''],
-  [[WAIT.rehearsal], 'starting the new version on a copy of the data'],
-  [[WAIT.migrationRehearsal], 'migrating a copy of the data, and starting the new version on it'],
-  [[WAIT.backup], 'backing up the data'],
-  [[WAIT.firstReading, WAIT.firstPresence, WAIT.active], 'waiting until it is up'],
-  [[WAIT.acknowledgement, WAIT.receipt], 'confirming its health'],
-  [[WAIT.observerStart], 'waiting for the daemon to finish its own start'],
-];
+const ORDINARY: Readonly<Partial<Record<WaitCode, string>>> = {
+  plan: 'reading the commit and its recipe',
+  tree: '',
+  seal: '',
+  replay: '',
+  rehearsal: 'starting the new version on a copy of the data',
+  'migration-rehearsal': 'migrating a copy of the data, and starting the new version on it',
+  backup: 'backing up the data',
+  'first-report': 'waiting until it is up',
+  active: 'waiting until it is up',
+  'observer-confirmation': 'confirming its health',
+  'observer-start': 'waiting for the daemon to finish its own start',
+};
 
 /** Describes a wait that needs no operator. Returns `null` for any other wait. */
-export function ordinaryWait({ what, remedy }: WaitNoteAnswer): string | null {
-  if (WAIT.pods.test(what)) return what.slice(what.indexOf(': ') + 2);
-  const known = ORDINARY.find(([patterns]) => matchesAny(what, patterns))?.[1];
-  return (
-    known ?? (matchesAny(remedy, Object.values(endsAlone)) ? `waiting for ${abridged(withoutLaunchIds(what))}` : null)
-  );
+export function ordinaryWait(wait: WaitNoteAnswer): string | null {
+  const { code, endsAlone, hasFault } = waitFacts(wait);
+  if (hasFault) return null;
+  if (code === 'pods') return wait.what.replace(/^.*?: /, '');
+  const known = code === undefined ? undefined : ORDINARY[code];
+  return known ?? (endsAlone ? `waiting for ${abridged(withoutLaunchIds(wait.what))}` : null);
 }
 
 /** The API's `health` reports every wait as `waiting`, even the wait for a build. People are shown `deploying`. */
@@ -75,10 +76,6 @@ export function failedRequestLines(event: Pick<OutcomeEvent, 'requests' | 'targe
 export const waitedText = ({ held, longestHoldMs }: OutcomeEvent['requests']): string =>
   `${plural(held, 'request')} waited up to ${seconds(longestHoldMs)}; none failed.`;
 
-/** What a phase's note says about the real requests that were tried on the copy. */
-export function replayIn(notes: readonly (string | null)[]): { text: string; tried: number; failed: number } | null {
-  const found = /^tried (\d+) real requests? on the copy(?:, and (\d+) failed)?[^;\n]*/m.exec(notes.join('\n'));
-  return found && { text: found[0], tried: Number(found[1]), failed: Number(found[2] ?? 0) };
-}
+export { replayIn } from '@idunn/kernel/messages';
 
 export const wentWell = (outcome: string): boolean => ['admitted', 'restored', 'unchanged', 'done'].includes(outcome);

@@ -1,6 +1,6 @@
+import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import type { EventAnswer, TransactionAnswer } from '@idunn/schemas';
 import { findingRows, SKIPPED_COMMAND } from '../database-text.ts';
-import { SENTENCES } from '../format.ts';
 import {
   advance,
   isNotable,
@@ -55,15 +55,15 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOf
     if (end.isUntried)
       return [{ ...step, state: 'not run', ...((result?.migration ?? tx.migration) && findingsOf(name, tx)) }];
     if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
-    const why = phases.find(({ note }) => SENTENCES.note.notReplayed.test(note ?? ''))?.note?.split('; ', 1) ?? [];
-    const facts = why.map((text) => text.replace('real requests ', ''));
+    const why = phases.find(({ note }) => startsWithMark(note, 'notReplayed'))?.note?.split('; ', 1) ?? [];
+    const facts = why.map((text) => text.replace(MARKS.notReplayed, 'not tried: '));
     return name === 'real requests' ? [{ ...step, state: 'not run', tookMs: undefined, facts }] : [];
   });
 }
 
 /** An app without build steps gets no note of reuse. Its log names only the source and the installed release. */
 const builtNothing = (output: DeploymentStep['output'], isOfSettings: boolean): boolean =>
-  output.some(({ step, text }) => step === 'cache' && text.startsWith('reused the build')) ||
+  output.some(({ step, text }) => step === 'cache' && startsWithMark(text, 'reusedBuild')) ||
   (isOfSettings && output.every(({ step, text }) => /^(?:source|image)$/.test(step) || text.startsWith('sha256:')));
 
 function failedPages({ result }: TransactionAnswer): string[] {

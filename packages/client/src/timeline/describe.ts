@@ -114,6 +114,14 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
   return { title: `${noun} ${how}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
 }
 
+const BAD_ENDINGS: ReadonlySet<string> = new Set(['failed', 'timed-out', 'broken', 'loss']);
+
+/** How a thing stands after its newest entry: the entry's outcome or verdict, or else the last word of its kind. */
+function endingOf(entry: HistoryEntryAnswer): string {
+  const { outcome, decision } = bodyOf(entry);
+  return text(outcome) || text(objectIn(decision)['verdict']) || entry.kind.replace(/.*[.-]/, '');
+}
+
 /** `group` has all entries about one thing, newest first. */
 export function describe(
   first: HistoryEntryAnswer,
@@ -127,7 +135,8 @@ export function describe(
   if (isWithdrawal(body['request']))
     return { title: `Asked to ${what.replace(/^rollout (\w+)/, '$1 the rollout')}`, tone: 'plain' };
   if (transaction !== null) return { ...describeOperation(first, group), transaction };
-  const tone = /^(?:failed|timed-out|broken|may be lost)/.test(outcome.split(', then ').at(-1) ?? '') ? 'bad' : 'plain';
+  const ending = endingOf(group[0] ?? first);
+  const tone = BAD_ENDINGS.has(ending) ? 'bad' : 'plain';
   switch (first.kind) {
     case 'backup.taken':
       return {
@@ -140,15 +149,15 @@ export function describe(
       return {
         title: 'Test restore: it could not run',
         tone: 'warn',
-        ...TRIALS[outcome],
+        ...TRIALS[ending],
         detail: text(body['because']),
       };
     case 'job.asked':
     case 'job.ended':
       return {
-        title: `${/^(?:asked|skipped)/.test(outcome) ? 'Asked for' : 'Ran'} the ${what}`,
+        title: `${ending === 'asked' || ending === 'skipped' ? 'Asked for' : 'Ran'} the ${what}`,
         tone,
-        detail: outcome === 'asked' ? '' : outcome,
+        detail: ending === 'asked' ? '' : outcome,
       };
     case 'exec.started':
       if (body['onPage'] === true) {
@@ -166,7 +175,7 @@ export function describe(
       const title = `Incident: ${incidentTitle(text(body['code']))}`;
       // An incident that proved wrong closes with another detail.
       const detail = abridged(withoutIds(text(bodyOf(group[0] ?? first)['detail'] ?? body['detail'])));
-      if (outcome === 'open') return { title, tone: 'bad', detail };
+      if (ending === 'opened') return { title, tone: 'bad', detail };
       return { title, tone: 'warn', detail: `over after ${span((group[0] ?? first).atMs - first.atMs)}: ${detail}` };
     }
     default: {

@@ -1,4 +1,5 @@
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { subcode } from '@idunn/kernel/messages';
 import type { RefusalAnswer } from '@idunn/schemas';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { API_HEADER, API_VERSION, MEMBER_HEADER } from '../api.ts';
@@ -189,5 +190,7 @@ export function daemonUnreachable(socket: string, error: unknown): RefusalAnswer
       code === 'EACCES'
         ? 'Run the command as the user that runs the daemon; for root, with sudo.'
         : 'Run idunn daemon --detach.',
+    ...((code === 'ENOENT' || code === 'ECONNREFUSED') && { detail: subcode('daemon-missing') }),
+    ...(code === 'EACCES' && { detail: subcode('daemon-of-another-user') }),
   };
 }

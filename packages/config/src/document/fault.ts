@@ -16,6 +16,8 @@ export interface ConfigFault extends ConfigLocation {
   readonly field: string;
   /** What is wrong, in one sentence without a full stop. */
   readonly message: string;
+  /** The variable that the recipe requires, and to which the binding gives no value. */
+  readonly missingVariable?: string;
   /** The line that the fault conflicts with, in this file or another. */
   readonly related?: ConfigLocation;
   /** The way out. It becomes the refusal's remedy, and is no part of the fault's JSON. */

@@ -26,8 +26,8 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
   const line = `tools = ["${tools.join('", "')}"]`;
   const grantTools =
     tools.length > (binding.tools?.length ?? 0) ? `Write ${line} below target in the binding.` : undefined;
-  const not: Not = (path, grant, message, code = 'not-admitted', remedy) => {
-    const fault = faultAt(asked.document, path, code, message, bound.document.place(grant));
+  const not: Not = (path, grant, message, code = 'not-admitted', remedy, facts = {}) => {
+    const fault = { ...faultAt(asked.document, path, code, message, bound.document.place(grant)), ...facts };
     const better = /^(?:interpreter|allowed_programs)$/.test(String(grant.at(-1))) ? grantTools : remedy;
     faults.push(better === undefined ? fault : { ...fault, remedy: better });
   };
@@ -107,7 +107,14 @@ function checkDrivers({ recipe, document }: RecipeDocument, bound: BindingDocume
   return faults;
 }
 
-type Not = (path: Path, grant: Path, message: string, code?: ConfigFault['code'], remedy?: string) => void;
+type Not = (
+  path: Path,
+  grant: Path,
+  message: string,
+  code?: ConfigFault['code'],
+  remedy?: string,
+  facts?: Pick<ConfigFault, 'missingVariable'>,
+) => void;
 
 function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, not: Not): void {
   const { service } = recipe;
@@ -137,7 +144,8 @@ function checkService({ recipe }: RecipeDocument, { binding }: BindingDocument, 
     const path = ['service', 'required_environment', index];
     if (value === undefined) {
       const remedy = `Run idunn env set ${binding.target} ${values} --no-restart. For a password, add --secret.`;
-      not(path, ['environment'], `[environment] of the binding gives no value to ${name}`, 'not-admitted', remedy);
+      const message = `[environment] of the binding gives no value to ${name}`;
+      not(path, ['environment'], message, 'not-admitted', remedy, { missingVariable: name });
       return;
     }
     for (const slot of slotsOfVariable(value)) {

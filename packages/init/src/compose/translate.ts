@@ -47,8 +47,8 @@ export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyPropos
     .map(({ path }) => path)
     .filter((path) => !path.includes('/') && path !== file)
     .toSorted((one, other) => one.length - other.length);
-  const { code, reason, remedy } = answer.refusal;
-  return passed ? declined(code, reason, `${remedy} To run ${passed}, add --compose ${passed}.`) : answer;
+  const { code, reason, remedy, detail } = answer.refusal;
+  return passed ? declined(code, reason, `${remedy} To run ${passed}, add --compose ${passed}.`, detail) : answer;
 }
 
 function proposeWhole(facts: Facts, wishes: Wishes): Answer<AnyProposal> {

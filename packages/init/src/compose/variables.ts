@@ -1,6 +1,7 @@
 // What becomes of each variable of a compose service: a slot, a value, a stored secret, or a question.
 
 import { SERVERS } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { IS_PATH } from '../asked.ts';
 import { holdsInBuild } from '../declared/image-variables.ts';
 import { storeNamedBy } from '../guess/state.ts';
@@ -58,7 +59,7 @@ export function withVariables(
     variables.delete(name);
     if (value === null) return;
     if (!isVariableName(name)) return void notes.push(['odd', name]);
-    variables.set(name, { name, value: isSecret ? '' : value, why: `as in ${file}`, isSecret });
+    variables.set(name, { name, value: isSecret ? '' : value, why: MARKS.carried + file, isSecret });
     if (isSecret) secrets[name] = value;
   };
   const hasDatabase = clients.some(({ isAdmitted, server }) => isAdmitted && SERVERS[server.kind].store !== null);

@@ -88,6 +88,7 @@ const rank = (path: string): number =>
 
 const unusable = (file: string, why: string, isCompose = COMPOSE_FILES.test(file)): Doubt => ({
   what: `${file} is not used: ${why}`,
+  about: { unusableFile: file },
   remedy: isCompose
     ? 'If Docker Compose can read it, idunn up runs it without init. Otherwise correct it, and run idunn init again.'
     : 'Correct it and run idunn init again, or add what it says to the recipe and the binding.',

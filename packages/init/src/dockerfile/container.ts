@@ -122,8 +122,9 @@ function volumesOf(
   return {
     stores,
     scratch: outermost.filter((path) => !kept.includes(path) && path !== '/tmp'),
-    guesses: kept.map((path) =>
-      declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),
-    ),
+    guesses: kept.map((path) => ({
+      ...declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),
+      keptPath: path,
+    })),
   };
 }

@@ -1,3 +1,4 @@
+import { MARKS } from '@idunn/kernel/messages';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { generatedSecret } from '../asked.ts';
 import { memberOf, withTasks } from '../compose/member.ts';
@@ -61,7 +62,7 @@ export function chooseBuilder(
   };
   const mayUseStack = !isAsked && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');
   if (dockerfile === undefined) {
-    const [unusable] = deployment.doubts.filter(({ what }) => what.includes(' is not used: '));
+    const [unusable] = deployment.doubts.filter(({ about }) => about?.unusableFile !== undefined);
     if (mayUseStack || (!isAsked && unusable === undefined)) return stack([]);
     if (unusable !== undefined) return declined('init-unrecognised', unusable.what, unusable.remedy);
     return declined('init-unrecognised', 'Git tracks no Dockerfile here', `Commit a Dockerfile.`);
@@ -131,8 +132,8 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, dockerfile: 
   const run = server ?? own.find(({ file }) => file === 'app.json') ?? null;
   const container = proposeContainer(facts, wishes, target, run, dockerfile);
   const variables = declared.variables.flatMap(({ name, value, where, isGenerated }) => {
-    if (isGenerated) return generatedSecret(name, `as in ${where}`);
-    return value === null || !isVariableName(name) ? [] : { name, value, why: `as in ${where}` };
+    if (isGenerated) return generatedSecret(name, MARKS.carried + where);
+    return value === null || !isVariableName(name) ? [] : { name, value, why: MARKS.carried + where };
   });
   const asked = declared.variables
     .filter(({ value, isRequired, isGenerated }) => value === null && isRequired && !isGenerated)

@@ -35,5 +35,6 @@ export function withStore(
 
 export function keptFact({ kind, path, mount = path, guess }: Store, because: string): Guess {
   const what = kind === 'sqlite' ? `the SQLite file ${mount}` : `the directory ${mount}/`;
-  return (guess === undefined ? declaredFact : suspicion)(`${what} is state, and is kept across deployments`, because);
+  const fact = guess === undefined ? declaredFact : suspicion;
+  return { ...fact(`${what} is state, and is kept across deployments`, because), keptPath: mount };
 }

@@ -92,7 +92,7 @@ function foldersOf(facts: Facts): readonly string[] {
 function isServer(app: Facts, folder: string): boolean {
   const found = findStart(app, []);
   if (!found.ok) return false;
-  const { isSuspected, because } = found.value;
-  const isWeak = (isSuspected === true && declaredOf(app).start === null) || because.startsWith('package.json names');
+  const { isSuspected, isPackageEntry } = found.value;
+  const isWeak = (isSuspected === true && declaredOf(app).start === null) || isPackageEntry === true;
   return !isWeak || (BACK_END.test(folder) && !folder.startsWith('packages/'));
 }

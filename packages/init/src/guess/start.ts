@@ -1,3 +1,4 @@
+import { subcode } from '@idunn/kernel/messages';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
 import { declaredOf } from '../declared/index.ts';
 import { type Facts, isTracked } from '../facts.ts';
@@ -15,6 +16,7 @@ export interface FoundStart {
   readonly started: Started;
   readonly because: string;
   readonly isSuspected?: boolean;
+  readonly isPackageEntry?: boolean;
 }
 
 /** The programs that start a server in another language than that of its assets. */
@@ -68,8 +70,8 @@ function shown(facts: Facts): Answer<FoundStart> {
   const fit = all.filter(({ started }) => unfitness(facts, started) === null).filter((one) => !isStray(one));
   const line = declaredOf(facts).start?.value ?? '';
   const language = Object.entries(STARTS).find(([, program]) => program.test(line))?.[0];
-  const isTooling = ({ because }: FoundStart): boolean =>
-    because.startsWith('package.json names') && manifestOf(facts)?.dependencies === undefined;
+  const isTooling = ({ isPackageEntry }: FoundStart): boolean =>
+    isPackageEntry === true && manifestOf(facts)?.dependencies === undefined;
   // Even a declared start that cannot be taken over shows the server's language.
   const own = fit.filter((one, at) =>
     language === undefined
@@ -98,13 +100,16 @@ function shown(facts: Facts): Answer<FoundStart> {
   }
   const broken = manifestFault(facts);
   if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
-  const { what, remedy } = obstacle ?? passed[0] ?? { what: NO_START, remedy: GIVE };
-  return declined('init-unrecognised', what, remedy);
+  const doubt = obstacle ?? passed[0];
+  if (doubt !== undefined) return declined('init-unrecognised', doubt.what, doubt.remedy);
+  return declined('init-unrecognised', NO_START, GIVE, subcode('no-start-command'));
 }
 
 function followed(facts: Facts, start: StartCandidate): FoundStart | null {
   const line = 'argv' in start ? withoutVariables(start.argv) : null;
   const started = 'started' in start ? start.started : line && startedBy(facts, line);
-  const { because, doubts = [], isSuspected = false } = start;
-  return started && { started: { ...started, doubts: [...started.doubts, ...doubts] }, because, isSuspected };
+  const { because, doubts = [], isSuspected = false, isPackageEntry = false } = start;
+  return (
+    started && { started: { ...started, doubts: [...started.doubts, ...doubts] }, because, isSuspected, isPackageEntry }
+  );
 }

@@ -19,6 +19,8 @@ import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE, url
 /** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
 export interface FoundDatabase {
   readonly because: string;
+  /** Only a driver among the dependencies shows it. */
+  readonly isSuspected?: boolean;
   readonly variables: readonly Variable[];
 }
 
@@ -53,23 +55,25 @@ export const namesServer = (variable: string): boolean =>
   variable === 'SPRING_DATASOURCE_URL' || ['url', 'host'].includes(loginPartOf(variable) ?? '');
 
 /** The evidence for PostgreSQL: a deployment file names it, or it is the only SQL server with a driver. */
-export function postgresSign(facts: Facts): string | null {
+export function postgresSign(facts: Facts): Omit<FoundDatabase, 'variables'> | null {
   const [first, other] = serverSigns(facts).filter(({ name }) => name.includes('SQL'));
-  return first?.name === 'PostgreSQL' && (first.isDeclared || other === undefined) ? first.because : null;
+  return first?.name === 'PostgreSQL' && (first.isDeclared || other === undefined)
+    ? { because: first.because, isSuspected: !first.isDeclared }
+    : null;
 }
 
 /** The database of a program whose framework does not say where its data is. */
 export function findDatabase(facts: Facts, { postgres }: Wishes): FoundDatabase | null {
-  const because = postgresSign(facts) ?? (postgres === true ? ASKED : null);
-  if (postgres === false || because === null) return null;
+  const sign = postgresSign(facts) ?? (postgres === true ? { because: ASKED } : null);
+  if (postgres === false || sign === null) return null;
   const variables = loginsOf(facts);
   if (postgres === true)
-    return { because, variables: variables.length > 0 ? variables : [urlLogin(facts, 'DATABASE_URL', ASKED)] };
+    return { ...sign, variables: variables.length > 0 ? variables : [urlLogin(facts, 'DATABASE_URL', ASKED)] };
   // With drivers for both, SQLite wins unless the program needs a URL that has no SQLite default.
   const urls = readVariables(facts).filter(({ purpose }) => purpose === 'state-url');
   const isDeclared = serverSigns(facts)[0]?.isDeclared === true;
   const isSqlite = !isDeclared && sqliteSign(facts) !== null && (urls.length === 0 || urls.some(defaultsToSqlite));
-  return isSqlite || variables.length === 0 ? null : { because, variables };
+  return isSqlite || variables.length === 0 ? null : { ...sign, variables };
 }
 
 /** The settings of an ORM whose file at `where` takes a URL from these variables. The sources may read others. */
@@ -103,7 +107,7 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   const { stores, health, variables, guesses, doubts } = proposal;
   const names = database.variables.map(({ name }) => name);
   // A driver shows only that the app can use PostgreSQL.
-  const kept = (database.because.includes(' needs ') ? suspicion : declaredFact)(
+  const kept = (database.isSuspected ? suspicion : declaredFact)(
     `Idunn creates its PostgreSQL database, and gives each build a login${names[0] ? ` in ${names.join(', ')}` : ''}`,
     database.because,
   );

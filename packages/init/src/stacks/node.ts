@@ -67,7 +67,9 @@ function starts(facts: Facts): readonly StartCandidate[] {
   const service = { artifact: 'app', path, interpreter: program === 'bun' ? 'bun' : 'node' };
   const started: Started = { ...ALONE, service, args: [], language: 'node' };
   const doubts = scripted[0] === undefined || output !== null ? [] : [notFollowed(scripted[0].because, path)];
-  return [...scripted, { started, because: named?.because ?? `${path} is there`, doubts, isSuspected: named === null }];
+  const because = named?.because ?? `${path} is there`;
+  const isPackageEntry = named !== null && output === null;
+  return [...scripted, { started, because, doubts, isSuspected: named === null, isPackageEntry }];
 }
 
 /** Where Nx or the Nest CLI puts the compiled server. */

@@ -37,6 +37,8 @@ export type StartCandidate = {
   readonly doubts?: readonly Doubt[];
   /** Nothing declares it: a file only looks like a server. */
   readonly isSuspected?: boolean;
+  /** It is only the `main` or `bin` of package.json, which a library or a tool has too. */
+  readonly isPackageEntry?: boolean;
 } & ({ readonly argv: readonly string[] } | { readonly started: Started });
 
 /** The commands that will run from the build output. */

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { keyOf, quoted } from '@idunn/config/toml';
+import { MARKS } from '@idunn/kernel/messages';
 import { imageRunnerText } from '../dockerfile/write.ts';
 import type { Facts } from '../facts.ts';
 import { type AnyProposal, type Proposal, protocolOf } from '../model.ts';
@@ -63,8 +64,9 @@ export function bindingText(
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
   const text = paragraphs([
     comment(
-      `What ${target} may use on this machine: its source, its programs, its state, its ports.\nWritten by ` +
-        'idunn init; all fields: docs/reference/binding.md. Read again by every idunn plan and idunn up.',
+      `What ${target} may use on this machine: its source, its programs, its state, its ports.\n` +
+        `${MARKS.generated} idunn init; all fields: docs/reference/binding.md. ` +
+        'Read again by every idunn plan and idunn up.',
     ),
     lines(
       'schema = "idunn.binding/v1"',

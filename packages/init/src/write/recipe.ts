@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { quoted } from '@idunn/config/toml';
+import { MARKS } from '@idunn/kernel/messages';
 import { imageLines } from '../dockerfile/write.ts';
 import { onlyMigrates } from '../guess/only-migrates.ts';
 import { stepIn } from '../guess/subfolder.ts';
@@ -39,8 +40,9 @@ export function recipeText(proposal: AnyProposal, prefix: string): string {
   const variables = Object.keys(proposal.buildVariables ?? {});
   return paragraphs([
     comment(
-      `How ${target} is built and what it needs. The operator's binding must grant each need.\nWritten by idunn ` +
-        'init from what it found here: read it, correct it, commit it. All fields: docs/reference/recipe.md.',
+      `How ${target} is built and what it needs. The operator's binding must grant each need.\n` +
+        `${MARKS.generatedByInit} from what it found here: read it, correct it, commit it. ` +
+        'All fields: docs/reference/recipe.md.',
     ),
     `schema = "idunn.recipe/v1"\n# The name in every command: idunn up ${target}.\ntarget = ${quoted(target)}`,
     proposal.tools === undefined

@@ -1,4 +1,5 @@
 import type { Located } from '@idunn/client';
+import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import { shellLine } from '../shell.ts';
 
 /** A unit of the system's service manager, or with `user` of the caller's own. */
@@ -59,8 +60,9 @@ export const commandOf = ({ name, user }: UnitName, fleet?: Located): string => 
 };
 
 /** The reason recorded when a revert takes a target down. `idunn status` recognizes such a target by it. */
-export const reasonToLeave = ({ name }: UnitName): string => `going back to ${name}`;
-export const isReasonToLeave = (reason: string): boolean => /^going back to \S+\.service$/.test(reason);
+export const reasonToLeave = ({ name }: UnitName): string => MARKS.goingBack + name;
+export const isReasonToLeave = (reason: string): boolean =>
+  startsWithMark(reason, 'goingBack') && /^\S+\.service$/.test(reason.slice(MARKS.goingBack.length));
 
 const OPTION = String.raw`(?:--?[\w-]+=)?`;
 /** In a SQLite URL, three slashes precede a relative path. In some libraries they precede an absolute one. */

@@ -3,6 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
 import { findProgram } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import type { InstallEnvironment } from '../system/context.ts';
 import { type Ran, runSystemProgram, SYSTEM_PATH } from '../system/system-program.ts';
 
@@ -39,7 +40,12 @@ export async function findServer(
   const [port, second] = ports.filter((one) => one === (wanted ?? one));
   if (port === undefined || second !== undefined) {
     const reason = `This machine has PostgreSQL on port ${ports.join(' and on port ')}.`;
-    return declined('postgres-not-set-up', reason, `Name the server to use, such as --port ${ports[0]}.`);
+    return declined(
+      'postgres-not-set-up',
+      reason,
+      `Name the server to use, such as --port ${ports[0]}.`,
+      subcode('needs-setup-option'),
+    );
   }
   const { uid, gid } = await stat(join(socketDirectory, `.s.PGSQL.${port}.lock`));
   return answered({ socketDirectory, port, owner: { uid, gid } });

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
+import { MARKS } from '../messages/index.ts';
 import { runToEnd } from '../programs/run.ts';
 import { backgroundWork } from './background.ts';
 import { workTimers } from './time-limit.ts';
@@ -52,6 +53,6 @@ export async function runProgram<Answer>(program: URL, orders: object, context: 
   });
   if (exceeded === 'time') errors = `it took more than ${limitMs / 60_000} minutes`;
   if (error?.errno !== undefined) errors += error.message;
-  const because = errors.trim() || 'its process exited without a result';
+  const because = errors.trim() || `its process exited ${MARKS.noResult}`;
   return (parseJsonOrNull(answer) as Answer | null) ?? { kind: 'failed', because };
 }

@@ -10,6 +10,8 @@ export interface Untrusted {
   readonly because: string;
   /** The remedy: `run COMMAND`, or advice to move the path. */
   readonly mend: string;
+  /** The remedy is to move the path. */
+  readonly needsMove?: boolean;
 }
 
 const security = windowsCalls('advapi32.dll', {
@@ -63,7 +65,7 @@ export function sharedWith(path: string, right: FileRight = 'read'): Untrusted |
   const close = `run icacls "${path}" /reset, then icacls "${path}" /inheritance:r /grant "*${own}:${inherited}F"`;
   // Every user may change a directory that was created in the root of a drive.
   const mend = right === 'replace' ? `move it out of ${path} or, if no other user needs that, ${close}` : close;
-  return { because: `${path} can be ${VERBS[right]} by ${other}`, mend };
+  return { because: `${path} can be ${VERBS[right]} by ${other}`, mend, needsMove: right === 'replace' };
 }
 
 /**

@@ -80,12 +80,11 @@ export class PathTrust {
     if (status === null) return null;
     const { uid, gid, mode } = status;
     // A parent directory may be another user's home, so do not advise changing its owner or mode.
+    const needsMove = role === 'way' && uid !== this.#uid && uid !== 0;
     const untrusted = (what: string, command: string): Untrusted => ({
       because: `${path} ${what}`,
-      mend:
-        role === 'way' && uid !== this.#uid && uid !== 0
-          ? `move it out of ${path}`
-          : `run ${command} ${quotedPath(path)}`,
+      needsMove,
+      mend: needsMove ? `move it out of ${path}` : `run ${command} ${quotedPath(path)}`,
     });
     // In a user namespace, the machine's root has a different uid.
     if (uid !== this.#uid && uid !== 0 && uid !== (await this.#statusOf('/'))?.uid) {

@@ -1,9 +1,11 @@
+import { MARKS } from '../messages/index.ts';
+
 export const LOSS_KINDS = ['odd-name', 'changing', 'unreadable', 'damaged'] as const;
 export type LossKind = (typeof LOSS_KINDS)[number];
 
 /** The ways in which a file of a store can be missing from a copy, or wrong in it. */
 export const LOSSES: Readonly<Record<LossKind, string>> = {
-  'odd-name': 'is left out: its name is not UTF-8',
+  'odd-name': `${MARKS.leftOut}: its name is not UTF-8`,
   changing: 'kept changing while it was copied',
   unreadable: 'is copied by its bytes: SQLite cannot read it',
   damaged: 'is a damaged database',
@@ -11,10 +13,10 @@ export const LOSSES: Readonly<Record<LossKind, string>> = {
 
 /** What a copy does not keep, though it has every byte of its stores. */
 export const OMISSIONS = {
-  undeclared: 'is left out: the recipe does not declare it as a store',
+  undeclared: `${MARKS.leftOut}: the recipe does not declare it as a store`,
   linkOut: 'is a link out of the stores: the link is kept, but not what it leads to',
   hardLink: 'is a hard link: it comes back as a file of its own',
-  special: 'is left out: it is a socket, fifo or device',
+  special: `${MARKS.leftOut}: it is a socket, fifo or device`,
   setId: 'comes back without its setuid, setgid or sticky bit',
 } as const;
 

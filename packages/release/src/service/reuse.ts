@@ -8,6 +8,7 @@ import {
 } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { LastBuild } from '../cache/last-build.ts';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -25,7 +26,7 @@ export interface Reuse {
 }
 
 /** `up` leaves the notes of the step `cache` on the screen. */
-export const reusedNote = (why: string) => ({ step: 'cache', text: `reused the build: ${why}` });
+export const reusedNote = (why: string) => ({ step: 'cache', text: `${MARKS.reusedBuild}: ${why}` });
 
 /**
  * Puts the files of an earlier build into the stage, so that no step runs: the promoted or authorized build, the

@@ -1,6 +1,7 @@
 import { type AnyPlan, codeVersionOfPlan, FALLBACK_RECIPE, type PlannedStep, type RunnerGrant } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '../ports/release-port.ts';
 import type { ProjectStep, RunReport, SourceHistory } from '../ports/runner-port.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -160,7 +161,10 @@ async function reuseOrRun(
   const found = await lookup.restore();
   if (!found.ok) return found;
   if (found.value === 'restored') {
-    running.progress({ step: id, text: `reused ${cache.outputs.join(', ')} from the cache: no input has changed` });
+    running.progress({
+      step: id,
+      text: `${MARKS.reused}${cache.outputs.join(', ')}${MARKS.fromCache}no input has changed`,
+    });
     return ok({ reused: lookup.key });
   }
   if (found.value === 'damaged')

@@ -1,4 +1,5 @@
 import type { TargetRecord } from '@idunn/authority';
+import { startsWithMark } from '@idunn/kernel/messages';
 import type { Entry } from '../world/ledger.ts';
 import { mayLie } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
@@ -41,7 +42,7 @@ class Seen {
   begins(entry: Entry): boolean {
     if (entry.kind !== 'told-phase' || entry.target === this.#observerTarget) return false;
     // An arrival brings back a service that is down, so like a restart it does not wait.
-    return entry.phase === 'expected-published' && entry.note?.startsWith('stamp ') !== true;
+    return entry.phase === 'expected-published' && !startsWithMark(entry.note, 'stamp');
   }
 
   unjudged(atMs: number): readonly string[] {

@@ -28,7 +28,9 @@ function aged({ lanes: runs, vigil: restarts }: Memory): Memory {
     });
   const longer = Object.entries(runs).map(([id, run]) => [id, { ...run, answers: old(run.answers), readings: null }]);
   const process =
-    restarts.process.kind === 'unknown' ? ({ kind: 'unknown', because: 'not read' } as const) : restarts.process;
+    restarts.process.kind === 'unknown'
+      ? ({ kind: 'unknown', because: 'not read', isUnread: true } as const)
+      : restarts.process;
   return {
     lanes: Object.fromEntries(longer),
     vigil: { ...restarts, process, answers: old(restarts.answers) },

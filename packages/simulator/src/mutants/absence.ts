@@ -14,7 +14,7 @@ import { type Mutant, mapSlots } from './mutant.ts';
 
 /** Treats unreadable evidence as absent. Evidence that was never read stays unchanged. */
 const orAbsent = <T>(evidence: Evidence<T>): Evidence<T> =>
-  evidence.kind === 'unknown' && evidence.because !== 'not read' ? absent : evidence;
+  evidence.kind === 'unknown' && !('isUnread' in evidence) ? absent : evidence;
 
 /** I10: restarts a process that it cannot see. */
 const withoutSight = (e: ContinuityEvidence): ContinuityDecision =>

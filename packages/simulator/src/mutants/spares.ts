@@ -24,7 +24,7 @@ function asOnDuty({ rows, target }: ContinuityEvidence): ContinuityEvidence['row
   return seen(Object.fromEntries(Object.entries(all).map(([store, one]) => [store, { ...one, activation }])));
 }
 
-const wasRead = (rows: Evidence<unknown>): boolean => rows.kind !== 'unknown' || rows.because !== 'not read';
+const wasRead = (rows: Evidence<unknown>): boolean => !('isUnread' in rows);
 
 /** I1: launches its pre-minted spare, whichever activation the row names. */
 const whateverTheRow = (e: ContinuityEvidence): ContinuityDecision =>

@@ -13,6 +13,7 @@ import {
   symlinkSync,
   unlinkSync,
 } from 'node:fs';
+import { MARKS } from '@idunn/kernel/messages';
 import { isErrno, pinSync, removeTree, type SyncPinned } from '@idunn/kernel/trees';
 import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { type BlockWatch, copyBlocks } from './blocks.ts';
@@ -141,8 +142,8 @@ class Pass {
 
   /** A socket means nothing without its program, which makes a new one. */
   #isCopied(path: RawPath, status: Stats): boolean {
-    if (path.length > PATH_LIMIT_BYTES) this.#note(`${path.slice(0, 200)}…`, 'is left out: its path is too long');
-    else if (status.isBlockDevice() || status.isCharacterDevice()) this.#note(path, 'is left out: it is a device');
+    if (path.length > PATH_LIMIT_BYTES) this.#note(`${path.slice(0, 200)}…`, `${MARKS.leftOut}: its path is too long`);
+    else if (status.isBlockDevice() || status.isCharacterDevice()) this.#note(path, `${MARKS.leftOut}: it is a device`);
     else return !status.isSocket();
     return false;
   }
@@ -193,7 +194,7 @@ class Pass {
       if (aim === null) return null;
       symlinkSync(aim, copy);
     } else if (!makeFifo(copy)) {
-      this.#note(path, 'is left out: no named pipe can be made here');
+      this.#note(path, `${MARKS.leftOut}: no named pipe can be made here`);
       return null;
     }
     return this.#finish(name, source.status, path);

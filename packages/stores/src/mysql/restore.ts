@@ -1,5 +1,6 @@
 import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, shortDigest } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ServerRestore } from '../store/server-port.ts';
 import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';
@@ -109,7 +110,7 @@ export function restoreOf(access: MysqlAccess, state: StateContract, id: string)
           ? `TABLE IF EXISTS ${quote(replaced)}.${quote(PROGRAMS)}`
           : `DATABASE IF EXISTS ${quote(replaced)}`;
         await session.query(`DROP ${dropped}`);
-        return ok(isKept ? [`the database ${replaced}`] : []);
+        return ok(isKept ? [`${MARKS.keptDatabase}${replaced}`] : []);
       }),
     discard: () =>
       inTurn(async (db) => {

@@ -1,6 +1,7 @@
 import { grantIdOf, type LeaseRow } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { identifier, inSession, literal, orRefusal } from './connection.ts';
 import { loadDatabase } from './load.ts';
 import { databaseOf } from './names.ts';
@@ -161,8 +162,9 @@ export class DatabaseRestore {
       if (!keepsOld) await dropSide(session, this.#replaced).catch(() => {});
       const isKept = (await sideDatabases(session, this.#state)).includes(this.#replaced);
       const held = (await lostBySwap(session, this.#replaced)).map((name) => `, with ${name}`).join('');
-      const danger = held.includes(' slot ') ? ' (the server keeps all WAL until you drop that slot)' : '';
-      return ok(isKept ? [`the database ${this.#replaced}${held}${danger}`] : []);
+      const slots = await session.query('SELECT 1 FROM pg_replication_slots WHERE database = $1', [this.#replaced]);
+      const danger = slots.length > 0 ? ' (the server keeps all WAL until you drop that slot)' : '';
+      return ok(isKept ? [`${MARKS.keptDatabase}${this.#replaced}${held}${danger}`] : []);
     });
   }
 

@@ -1,5 +1,6 @@
 import { type Clock, type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork, sampleCpu } from '@idunn/kernel/helper';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import { oomKills } from '../memory.ts';
 import { reportWaiting } from './report-waiting.ts';
@@ -26,7 +27,7 @@ const KINDS = {
 const STARVED = { leastMs: 10_000, share: 3 / 4 } as const;
 
 /** How a killed program shows in a refusal: by its signal, a shell's status or message, or its silence. */
-const KILLED = /SIGKILL|\b137\b|\b[Kk]illed\b|without a (?:result|verdict)/;
+const KILLED = new RegExp(String.raw`SIGKILL|\b137\b|\b[Kk]illed\b|${MARKS.noResult}|${MARKS.noVerdict}`);
 
 export interface BackgroundOptions {
   readonly clock: Clock;

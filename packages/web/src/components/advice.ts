@@ -1,3 +1,5 @@
+import { startsWithMark } from '@idunn/client/words';
+
 const AGAIN = 'and deploy the fix.';
 
 /** What a person can do in the page, by the code of a common failure. */
@@ -25,7 +27,7 @@ const GENERAL = /^(?:Read|Fix|Find|Check|Raise|Idunn restarts|Run idunn (?:histo
 /** The daemon words its remedies for a terminal. Returns the page's own words, if it has any. */
 export function adviceFor(code: string, remedy: string): string | undefined {
   if (code === 'ref-not-admitted') return 'Give the id of a commit on the service’s branch, or leave the field empty.';
-  if (remedy.startsWith('A later version may have changed the data.')) {
+  if (startsWithMark(remedy, 'dataChangedLater')) {
     return 'Restore an earlier backup with its code, or deploy a fix. A later version may have changed the data.';
   }
   return GENERAL.test(remedy) ? ADVICE.find(([codes]) => codes.test(code))?.[1] : undefined;

@@ -41,7 +41,11 @@ export function* publishExpected(
     const why = late(e, [effectKey(effect)], 'The observer did not acknowledge the new version in time.');
     yield fail(overdue(why, plan, 'startMs'));
   }
-  const published = attempt(e, effect, { what: 'the observer’s acknowledgement', untilMs });
+  const published = attempt(e, effect, {
+    what: 'the observer’s acknowledgement',
+    code: 'observer-confirmation',
+    untilMs,
+  });
   const { request } = tx;
   const adopted =
     request.kind === 'arrive' ? adoptState(tx, e, request, untilMs) : adoptIfMoved(e, subject, tx.migration?.from);

@@ -1,5 +1,6 @@
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { Handover } from '../../records/handover.ts';
 import { overlapsAfterGrant } from '../../records/migration.ts';
 import type { Deployable, Launch } from '../../records/replica.ts';
@@ -141,7 +142,7 @@ export function recordIntent(at: CandidateContext, lease: FreeLease | null, echo
   return enter(
     { phase: 'incumbent-fenced', passage: handover, stuck: null },
     {
-      note: lease === null ? 'not-applicable' : undefined,
+      note: lease === null ? MARKS.notApplicable : undefined,
       target: { takenBy: tx.id, highestEpoch: lease?.epoch ?? e.target.highestEpoch },
       ...(lease?.takenOver === true ? { extra: [{ kind: 'takeover', id: tx.target, value: null }] } : {}),
     },

@@ -1,5 +1,6 @@
 import type { Plan } from '@idunn/config';
 import { type Moment, type Refusal, refusal } from '@idunn/kernel';
+import { startsWithMark } from '@idunn/kernel/messages';
 import type { ActivationRecord } from '../../records/operation.ts';
 import type { Deployable, Launch, ObservedLaunch } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -12,7 +13,7 @@ import { describePods } from '../pods/report.ts';
 import { spend } from '../recovery/clearing.ts';
 import type { SetSize } from '../replicas/count.ts';
 import { isPast, LOOK_AGAIN_MS, overdue } from '../steps/deadline.ts';
-import { act, earliest, type Wait, wait } from '../steps/decision.ts';
+import { act, earliest, selfEndingWait, type Wait, wait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, isRunning, planOf, slotOf } from '../steps/evidence.ts';
 import {
   ask,
@@ -119,8 +120,8 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
 
 function unseen({ e, untilMs }: LaunchContext, why: string): Wait {
   const wakeAtMs = e.now.monotonicMs + 100;
-  if (why.startsWith('its start script')) {
-    return wait('the start script to reach its exec', 'it ends by itself', { untilMs, wakeAtMs });
+  if (startsWithMark(why, 'startScript')) {
+    return selfEndingWait('the start script to reach its exec', 'it ends by itself', { untilMs, wakeAtMs });
   }
   return wait(`the process of the new version cannot be seen: ${why}`, 'idunn doctor', { untilMs, wakeAtMs });
 }
@@ -160,6 +161,7 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const lookMs = e.now.monotonicMs + (alone ? LOOK_AGAIN_MS / 5 : LOOK_AGAIN_MS);
   const [what, remedy] = firstPresence(plan);
   return yield wait(e.pods?.kind === 'seen' ? `the cluster: ${describePods(e.pods.value)}` : what, remedy, {
+    code: e.pods?.kind === 'seen' ? 'pods' : 'first-report',
     untilMs,
     wakeAtMs: earliest([lookMs, untilMs]),
   });

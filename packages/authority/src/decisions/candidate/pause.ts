@@ -1,10 +1,11 @@
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/config';
+import { MARKS } from '@idunn/kernel/messages';
 import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
 import type { ExpectedPause, TransactionRecord } from '../../records/transaction.ts';
 import { incumbentsOf } from '../checks/lease-check.ts';
 import { endsFirst, sharesFiles } from '../checks/strategy.ts';
 import { bindingFile } from '../steps/deadline.ts';
-import { act, wait } from '../steps/decision.ts';
+import { act, selfEndingWait } from '../steps/decision.ts';
 import { answerTo, can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 
@@ -32,11 +33,11 @@ const seconds = (ms: number): string => `${Math.ceil(ms / 100) / 10} s`;
 
 export function pauseNote({ expectedMs, holdMs }: ExpectedPause): string {
   const pause = expectedMs === null ? 'a pause follows while it restarts' : `expected pause ${seconds(expectedMs)}`;
-  if (holdMs === 0) return `${pause}; this route holds no requests, so they will fail`;
+  if (holdMs === 0) return `${pause}; this route holds no requests, so they ${MARKS.willFail}`;
   if (expectedMs === null) return `${pause}; requests wait for up to ${seconds(holdMs)}`;
   if (expectedMs <= holdMs) return `${pause}; requests wait meanwhile`;
   const limit = holdMs === LONGEST_HOLD_MS ? 'any hold' : 'route.hold_ms allows';
-  return `${pause}, longer than ${limit} (${seconds(holdMs)}), so requests will fail`;
+  return `${pause}, longer than ${limit} (${seconds(holdMs)}), so requests ${MARKS.willFail}`;
 }
 
 export const SLOW_REQUESTS = 'slow requests to finish, while the old version keeps serving';
@@ -56,5 +57,5 @@ export function* drainAhead(e: DeployEvidence, plan: Plan, pause: ExpectedPause 
   if (outcome !== undefined) return outcome.ok ? outcome.value.tookMs : 0;
   if (!isRunning(e, effect)) yield act(effect);
   const untilMs = e.now.monotonicMs + Math.max(1, plan.drainMs);
-  return yield wait(SLOW_REQUESTS, slowRequestsRemedy(plan), { untilMs });
+  return yield selfEndingWait(SLOW_REQUESTS, slowRequestsRemedy(plan), { code: 'drain', untilMs });
 }

@@ -8,6 +8,7 @@ import {
   withRehearsalTime,
 } from '@idunn/config';
 import { catalogue, type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { deriveExpected, incarnationKey } from '@idunn/readiness';
 import type { Planned } from '@idunn/release';
 import type { SealedIncarnationRecord } from '../../records/content.ts';
@@ -36,7 +37,16 @@ import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
 import { asksForNewState, beginNewState } from '../state/steps.ts';
 import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs, unplanned } from '../steps/deadline.ts';
-import { conclude, type Decision, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import {
+  conclude,
+  type Decision,
+  type ExtraWrite,
+  enter,
+  persist,
+  resultAbout,
+  selfEndingWait,
+  wait,
+} from '../steps/decision.ts';
 import type { EffectShapes } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isGone, NOT_READ, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn, outcomeOf, type Steps } from '../steps/steps.ts';
@@ -47,8 +57,6 @@ import { replayInRehearsal, replayRequests } from './replaying.ts';
 const UNCHANGED_REPORT_MS = 5_000;
 /** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
-
-const COMMAND_SKIPPED = 'the release command changed nothing on the copy, so it is skipped';
 
 /** Every decision in `planned` needs the plan's digest, and a plan never changes. */
 const digests = new WeakMap<AnyPlan, Digest>();
@@ -103,7 +111,7 @@ export function* checkedPlan(
   const { admitted } = e.target;
   if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
-  const planning = { what: 'the source and its plan', untilMs, failFast: true };
+  const planning = { what: 'the source and its plan', code: 'plan', untilMs, failFast: true } as const;
   const answer = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
   const { otherSecrets, warningIfLive, ...planned } = answer;
   const { plan, warnings } = planned;
@@ -171,7 +179,7 @@ const whyUnplanned = (tx: TransactionRecord, e: DeployEvidence): Refusal =>
 
 /** Warns the operator that the program will run without something that the binding offers. */
 export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string } =>
-  names === undefined ? {} : { note: `bound, but not asked for by the recipe: ${names.join(', ')}`.slice(0, 512) };
+  names === undefined ? {} : { note: `${MARKS.unasked} for by the recipe: ${names.join(', ')}`.slice(0, 512) };
 
 /** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
@@ -179,13 +187,13 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
     // The drain may outlast this phase's deadline, which would leave nothing serving.
     const isHalfOver = untilMs !== null && isPast(e, (tx.clock.startedAt.monotonicMs + untilMs) / 2);
     if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
-    yield wait('the live version to stop', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+    yield selfEndingWait('the live version to stop', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
   const status = standsAsAdmitted(e, admitted);
   if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
   const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_REPORT_MS : RESTART_SOON_MS);
   const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
-  const restart = wait('the restart of the live version', 'it ends by itself', briefly);
+  const restart = selfEndingWait('the restart of the live version', 'it ends by itself', briefly);
   if (status === 'fallen' && e.target.restart !== null) yield { ...restart, untilMs };
   if (isPast(e, limitMs)) return;
   if (status === 'unknown') yield wait('the status of the live version', 'idunn status', briefly);
@@ -203,7 +211,7 @@ export function* materialize(
     yield fail(outOfTime('The source and its inputs were not fetched in time.', planOf(e, plan), 'materializeMs'));
   }
   const what = 'the exact tree and its pinned inputs';
-  yield* attempt(e, { kind: 'materialize', plan }, { what, untilMs, failFast: true });
+  yield* attempt(e, { kind: 'materialize', plan }, { what, code: 'tree', untilMs, failFast: true });
   return enter({ phase: 'sealed', plan, subject: null });
 }
 
@@ -233,7 +241,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   const pause = pauseOf(tx, e, plan, measuredMs);
   const drainedMs = yield* drainAhead(e, plan, pause);
   const fenced = fencedMigration(tx);
-  const ofMigration = migration?.commandSkipped ? COMMAND_SKIPPED : isMeasured && fenced && forecast(fenced);
+  const ofMigration = migration?.commandSkipped ? MARKS.commandSkipped : isMeasured && fenced && forecast(fenced);
   const notes = [replayed?.note, compared, ofMigration, pause && pauseNote(pause), ...undoWarnings(tx)];
   const note = notes.filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
@@ -277,7 +285,8 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   if (isPast(e, untilMs)) yield fail(outOfTime('The build did not finish in time.', plan, 'sealMs'));
   yield* passServingFiles(tx, e, state.plan);
   const what = 'the recipe’s steps and the seal';
-  const sealed = yield* attempt(e, { kind: 'seal', plan: state.plan }, { what, untilMs, failFast: true });
+  const sealing = { what, code: 'seal', untilMs, failFast: true } as const;
+  const sealed = yield* attempt(e, { kind: 'seal', plan: state.plan }, sealing);
   const { release, stepsMs, caveat } = sealed;
   const warnings = caveat && { warnings: [lastServed(e.target) === null ? caveat : POSSIBLE_CAUSE + caveat] };
   const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
@@ -322,7 +331,7 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
   const effect = { kind: 'rehearse', subject, explicit, ...asks } as const;
-  const passed = yield* outcomeOf(e, effect, { what, untilMs, failFast: true });
+  const passed = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
   return passed.ok ? passed.value.tookMs : yield fail(suggestRestore(passed.refusal, e.target, subject));
 }
 
@@ -332,5 +341,6 @@ function* awaitObserverUp(e: DeployEvidence): Steps {
     e.observer.kind === 'unknown'
       ? [e.observer.because, catalogue['observer-unreachable'].remedy]
       : ['it is not running yet', 'idunn status shows the observer; Idunn starts it'];
-  yield wait(`the observer: ${why}`, remedy, { wakeAtMs: nextLookMs(e) });
+  const code = e.observer.kind === 'absent' ? 'observer-start' : undefined;
+  yield wait(`the observer: ${why}`, remedy, { code, wakeAtMs: nextLookMs(e) });
 }

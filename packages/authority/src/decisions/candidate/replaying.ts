@@ -1,13 +1,14 @@
 import { pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import { MARKS } from '@idunn/kernel/messages';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
-import { wait } from '../steps/decision.ts';
+import { selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf, ReplayAsks } from '../steps/effects.ts';
 import { can, type DeployEvidence, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, type Fallible, fail } from '../steps/steps.ts';
 
-const notTried = (because: string): ReplaySummary => ({ note: `real requests not tried: ${because}`, warnings: [] });
+const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
 
 /** `null` where nobody expects a replay. A rollback or a restart is the way out of trouble, so none may stop it. */
 function replayOf(
@@ -52,7 +53,7 @@ export function* replayRequests(
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
   // Each part of a replay has its own time limit.
-  if (isRunning(e, effect)) yield wait('real requests on a copy', 'it ends by itself');
+  if (isRunning(e, effect)) yield selfEndingWait('real requests on a copy', 'it ends by itself', { code: 'replay' });
   const { outcome } = yield* ask(e, effect);
   if (outcome.ok) return outcome.value;
   const { code, reason } = outcome.refusal;

@@ -23,7 +23,7 @@ import { announce } from '../region/announce.ts';
 import { passStages } from '../rollout/stages.ts';
 import { isPast, overdue } from '../steps/deadline.ts';
 import type { Decision } from '../steps/decision.ts';
-import { type DeployEvidence, isGone, planOf, slotOf } from '../steps/evidence.ts';
+import { type DeployEvidence, isGone, isUnread, planOf, slotOf } from '../steps/evidence.ts';
 import { attempt, bestEffort, type Fallible, fail, failOn, type Steps, together } from '../steps/steps.ts';
 import { echo, NONCE_WAIT, nonceWrite } from './echo.ts';
 import {
@@ -81,7 +81,7 @@ export function* prepareHandover(
 function lateness(at: Warming) {
   const { tx, e, plan } = at;
   const { id } = at.launch;
-  if (e.holder.issued && e.holder.found.kind === 'unknown' && e.holder.found.because !== 'not read') {
+  if (e.holder.issued && e.holder.found.kind === 'unknown' && !isUnread(e.holder.found)) {
     return refusal('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
   }
   const apart = isOlderThanClaim(e) ? unrecordedRefusal(e) : null;

@@ -2,7 +2,7 @@ import { type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { wait } from '../steps/decision.ts';
+import { selfEndingWait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, type VerdictStatus } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 
@@ -55,5 +55,5 @@ export function* awaitDisclosure(e: DeployEvidence, untilMs: number | null): Ste
   const others = awaited.length === 1 ? '' : ` and ${awaited.length - 1} more`;
   const what = `the observer, which is to judge ${awaited[0].incarnation}${others} anew`;
   const wakeAtMs = Math.min(nextLookMs(e), ...awaited.map((one) => one.untilMs));
-  yield wait(what, 'it ends by itself; idunn status shows what disagrees', { untilMs, wakeAtMs });
+  yield selfEndingWait(what, 'it ends by itself; idunn status shows what disagrees', { untilMs, wakeAtMs });
 }

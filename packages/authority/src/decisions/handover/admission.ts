@@ -1,5 +1,6 @@
 import { longestSettleMs, startKindOf } from '@idunn/config';
 import { seen } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { Phase } from '../../model/phase.ts';
 import { usedState } from '../../model/replica-plan.ts';
 import type { Handover } from '../../records/handover.ts';
@@ -14,7 +15,15 @@ import { agreedPosition } from '../checks/rows.ts';
 import { withEarlierSchemas } from '../migration/cut.ts';
 import { isRestart } from '../operator/freeze.ts';
 import { knownAtAdmission } from '../state/steps.ts';
-import { type Decision, type Entered, type ExtraWrite, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import {
+  type Decision,
+  type Entered,
+  type ExtraWrite,
+  enter,
+  persist,
+  resultAbout,
+  selfEndingWait,
+} from '../steps/decision.ts';
 import type { Confirmation } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { repeat, retryForever, type Steps } from '../steps/steps.ts';
@@ -28,7 +37,7 @@ export function* recordPhases({ kind, e, state, handover, plan }: HandoverContex
   if (kind === 'restart') yield persist({ ...state, phase: 'route-observed' });
   const line = (phase: Phase, applies: boolean): Entered => {
     const atMs = e.marks.reached[phase];
-    return { phase, ...(applies ? {} : { note: 'not-applicable' }), ...(atMs === undefined ? {} : { atMs }) };
+    return { phase, ...(applies ? {} : { note: MARKS.notApplicable }), ...(atMs === undefined ? {} : { atMs }) };
   };
   const entered = [
     line('write-lease-granted', epoch !== null),
@@ -85,9 +94,9 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
     return persist({ ...state, settled: true, stuck: null, ...counted }, { target: { ...restored, takenBy: null } });
   }
   const wakeAtMs = firstWriteDueMs(e, handover, epoch);
-  if (wakeAtMs !== null) return wait(`the first write of ${launch.id}`, 'it ends by itself', { wakeAtMs });
+  if (wakeAtMs !== null) return selfEndingWait(`the first write of ${launch.id}`, 'it ends by itself', { wakeAtMs });
   const leaving = handover.predecessors;
-  const note = leaving.length === 0 ? { note: 'nothing leaves' } : {};
+  const note = leaving.length === 0 ? { note: MARKS.nothingLeaves } : {};
   const earlier = withEarlierSchemas(e.target, h.plan);
   const outcome = h.kind === 'restart' ? 'restored' : 'admitted';
   return enter(

@@ -1,5 +1,6 @@
 import type { Plan } from '@idunn/config';
 import { seen } from '@idunn/kernel';
+import { type WaitCode } from '@idunn/kernel/messages';
 import { exited } from '../candidate/launch.ts';
 import { judgePresence } from '../checks/judge-presence.ts';
 import { memberOf, routeNames } from '../checks/member.ts';
@@ -22,8 +23,8 @@ import { amend, currentLaunch, type HandoverContext } from './progress.ts';
 
 const REMEDY = 'idunn logs shows what it does; after the deadline Idunn returns';
 const waitingFor = ({ untilMs }: HandoverContext, what: string): RetryOptions => ({ what, remedy: REMEDY, untilMs });
-const waitFor = ({ untilMs }: HandoverContext, what: string): Wait =>
-  wait(what, REMEDY, { untilMs, wakeAtMs: untilMs });
+const waitFor = ({ untilMs }: HandoverContext, what: string, code?: WaitCode): Wait =>
+  wait(what, REMEDY, { code, untilMs, wakeAtMs: untilMs });
 
 /** Idunn pushes the grant to the one process whose key the lease connection proved (I5). */
 export function* grant(h: HandoverContext, epoch: number | null): Fallible {
@@ -83,15 +84,15 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   const what = `${launch.id} to be active`;
   if (back && epoch === null) {
     // No grant has opened the connection, and a rollback does not use the observer (I4).
-    yield* retryForever(e, { kind: 'open-channel', handle: launch.handle }, waitingFor(h, what));
+    yield* retryForever(e, { kind: 'open-channel', handle: launch.handle }, { ...waitingFor(h, what), code: 'active' });
   }
-  yield waitFor(h, what);
+  yield waitFor(h, what, 'active');
 }
 
 /** A deployment needs the observer's Ready receipt for this activation and epoch. Undoing one does not (I4). */
 export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {
   if (h.handover.direction === 'back' || currentReceipt(h.e, h.handover)?.epoch === epoch) return;
-  yield waitFor(h, 'the observer’s Ready receipt');
+  yield waitFor(h, 'the observer’s Ready receipt', 'observer-confirmation');
 }
 
 /**

@@ -1,7 +1,7 @@
 import { holdRequestsFor } from '@idunn/config';
 import { SLOW_REQUESTS, slowRequestsRemedy } from '../candidate/pause.ts';
 import { handoverEndsFirst } from '../checks/strategy.ts';
-import { act, persist, wait } from '../steps/decision.ts';
+import { act, persist, selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, isEnded, isRunning } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
@@ -43,5 +43,5 @@ export function* quiesceRoute(h: HandoverContext): Steps {
     yield persist(h.state, { clock: 'restart', foreignMs: outcome.ok ? outcome.value.tookMs : 0 });
   }
   if (!isRunning(h.e, effect)) yield act(effect);
-  yield wait(SLOW_REQUESTS, slowRequestsRemedy(h.plan), { untilMs: h.untilMs });
+  yield selfEndingWait(SLOW_REQUESTS, slowRequestsRemedy(h.plan), { code: 'drain', untilMs: h.untilMs });
 }

@@ -2,7 +2,7 @@ import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/conf
 import { movesFrom } from '../../records/migration.ts';
 import { handoverEndsFirst, handoverOverlaps } from '../checks/strategy.ts';
 import { isPast, sinceMs } from '../steps/deadline.ts';
-import { act, type Decision, wait } from '../steps/decision.ts';
+import { act, type Decision, selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isEnded } from '../steps/evidence.ts';
 import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
@@ -116,6 +116,6 @@ export function* letFinish(h: HandoverContext): Steps {
     if (isIdle || isPast(e, untilMs)) continue;
     const what = `the requests that ${incarnation} is serving`;
     const wakeAtMs = Math.min(answered.atMs + LOOK_MS, untilMs);
-    yield retryAfter(e, count, wait(what, 'they are cut at the deadline', { untilMs, wakeAtMs }));
+    yield retryAfter(e, count, selfEndingWait(what, 'they are cut at the deadline', { untilMs, wakeAtMs }));
   }
 }

@@ -6,7 +6,16 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { decideStoppedUnseen } from '../operator/down.ts';
 import { whyWithdrawn } from '../operator/withdrawing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { conclude, type Decision, enter, persist, resultAbout, type Wait, wait } from '../steps/decision.ts';
+import {
+  conclude,
+  type Decision,
+  enter,
+  persist,
+  resultAbout,
+  selfEndingWait,
+  type Wait,
+  wait,
+} from '../steps/decision.ts';
 import type { CommonEvidence, DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, decideBy, type Steps } from '../steps/steps.ts';
 import { whyNotMoved } from './moving.ts';
@@ -105,7 +114,7 @@ function* withoutMachine(tx: TransactionRecord, e: DeployEvidence, machine: Mach
     e.boundTo !== undefined &&
     (e.target.restart !== null || onDuty(e.target) !== null)
   ) {
-    return wait(`${tx.target} to be taken down`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+    return selfEndingWait(`${tx.target} to be taken down`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
   for (const { incarnation } of publishedBy(state)) {
     yield* bestEffort(e, { kind: 'withdraw-expected', incarnation }, 'the observer to forget the version');

@@ -5,7 +5,7 @@ import type { Migration } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { wait } from '../steps/decision.ts';
+import { selfEndingWait, wait } from '../steps/decision.ts';
 import type { MigrationAsks } from '../steps/effects.ts';
 import { type DeployEvidence, isRunning } from '../steps/evidence.ts';
 import { ask, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
@@ -37,7 +37,8 @@ export function* revokeGrant(e: DeployEvidence, grant: MigrationAsks): Steps<Mig
     const later = { wakeAtMs: retryAtMs(answered), incident: 'fence-not-proven' } as const;
     return yield retryAfter(e, effect, wait(`${what}: ${answered.outcome.refusal.reason}`, 'idunn doctor', later));
   }
-  if (isRunning(e, { kind: 'migrate', ...grant })) yield wait(what, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+  if (isRunning(e, { kind: 'migrate', ...grant }))
+    yield selfEndingWait(what, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   return answered.outcome.value;
 }
 

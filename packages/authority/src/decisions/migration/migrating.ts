@@ -105,7 +105,12 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   yield* pinCopy(h);
   const step = runsNothing(plan, migration) ? 'ran' : 'backed-up';
   if (migration.withoutBackup) return persist(h.state, { migration: { ...migration, step }, clock: 'restart' });
-  const backingUp = { what: `the backup before ${named(migration)}`, untilMs: h.untilMs, failFast: true };
+  const backingUp = {
+    what: `the backup before ${named(migration)}`,
+    code: 'backup',
+    untilMs: h.untilMs,
+    failFast: true,
+  } as const;
   const version = backupVersionOf(e);
   const taken = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration), version }, backingUp);
   const { file: backup, digest } = taken;

@@ -10,7 +10,7 @@ import { backupVersionOf } from '../data-version/version.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { late } from '../recovery/failing.ts';
 import { isPast, overdue } from '../steps/deadline.ts';
-import { act, type Persist, persist, wait } from '../steps/decision.ts';
+import { act, type Persist, persist, selfEndingWait } from '../steps/decision.ts';
 import type { Effect, EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, type Steps } from '../steps/steps.ts';
@@ -74,13 +74,15 @@ function* underGrant<K extends 'back-up' | 'migrate'>(
 ): Fallible<EffectResult<K>> {
   const { tx, e, subject, plan, untilMs } = at;
   const what = `${doing}, while the old version keeps serving`;
-  if (e.running.includes(kind)) yield wait(what, `it ends by itself; idunn cancel ${tx.target} stops it`, { untilMs });
+  const code = kind === 'back-up' ? 'backup' : undefined;
+  if (e.running.includes(kind))
+    yield selfEndingWait(what, `it ends by itself; idunn cancel ${tx.target} stops it`, { code, untilMs });
   const epoch = yield* ownEpoch(at);
   const version = kind === 'back-up' && { version: backupVersionOf(e) };
   const effect: Effect = { kind, ...grantFor(tx, subject, plan, { ...migration, epoch }), ...version };
   const last = e.answers[kind];
   if (last?.outcome.ok === false && 'epoch' in last.effect && last.effect.epoch !== epoch) yield act(effect);
-  return yield* attempt(e, effect as EffectOf<K>, { what, untilMs, failFast: kind === 'back-up' });
+  return yield* attempt(e, effect as EffectOf<K>, { what, code, untilMs, failFast: kind === 'back-up' });
 }
 
 /** The row's epoch, if this fleet owns the state and has recorded that epoch (I1). */

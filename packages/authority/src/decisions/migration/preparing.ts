@@ -7,6 +7,7 @@ import {
   traitsOf,
 } from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { LeaseRow } from '../../ports/lease-port.ts';
 import type { StateChange } from '../../ports/migration-port.ts';
 import type { DataVersion } from '../../records/data-version.ts';
@@ -193,7 +194,7 @@ export function* rehearseMigration(
     ...(incumbent && { incumbent }),
     ...(maySkip && { isSkippable: maySkip }),
   };
-  const passed = yield* outcomeOf(e, asked, { what, untilMs, failFast: true });
+  const passed = yield* outcomeOf(e, asked, { what, code: 'migration-rehearsal', untilMs, failFast: true });
   if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
   const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = passed.value;
   yield* failOn(whyUpdateUntried(tx, database));
@@ -219,7 +220,7 @@ function flagsForProject(
 }
 
 export const forecast = (migration: Migration): string =>
-  `${named(migration)}: expected gap ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
+  `${named(migration)}${MARKS.writeGap}${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
 
 /**
  * `activation-issued`: records the intent. The lease moves to no holder, under the epoch of the single-use grant. The

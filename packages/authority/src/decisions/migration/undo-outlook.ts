@@ -1,4 +1,5 @@
 import { type Plan, traitsOf } from '@idunn/config';
+import { hasMark, MARKS, startsWithMark } from '@idunn/kernel/messages';
 import type { UndoOutlook } from '../../ports/migration-port.ts';
 import { fencedMigration, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -8,7 +9,7 @@ import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { bestEffort, type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { grantFor } from './grant.ts';
 
-const IF_IT_FAILS = 'If the migration fails,';
+const IF_IT_FAILS = MARKS.ifMigrationFails;
 /** How many losses a warning names. */
 const NAMED_LOSSES = 20;
 
@@ -39,10 +40,10 @@ export function* judgeUndo(
   }
   const more = losses.length > NAMED_LOSSES ? [`${losses.length - NAMED_LOSSES} more`] : [];
   const lost = [...losses.slice(0, NAMED_LOSSES), ...more].join('; ');
-  const blocked = `${IF_IT_FAILS} Idunn may be unable to undo it, and nothing would serve.`;
+  const blocked = `${IF_IT_FAILS} ${MARKS.undoBlocked}, and nothing would serve.`;
   return [
     // The figures in a reason change between two looks.
-    ...(first === undefined || known.some((one) => one.startsWith(blocked))
+    ...(first === undefined || known.some((one) => hasMark(one, 'undoBlocked'))
       ? []
       : [`${blocked} ${reasons} ${remedies}`]),
     ...(lost === '' ? [] : [`${IF_IT_FAILS} its undo cannot bring back: ${lost}.`]),
@@ -52,7 +53,7 @@ export function* judgeUndo(
 
 /** The warnings of `judgeUndo`. They are shown before the old version stops, and not only with the result. */
 export const undoWarnings = ({ warnings = [] }: TransactionRecord): readonly string[] =>
-  warnings.filter((warning) => warning.startsWith(IF_IT_FAILS));
+  warnings.filter((warning) => startsWithMark(warning, 'ifMigrationFails'));
 
 function candidateOf({ state }: TransactionRecord): Deployable | null {
   if (state.phase === 'draining') return state.admitted;

@@ -1,5 +1,6 @@
 import { codeVersionOf, traitsOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
+import { startsWithMark } from '@idunn/kernel/messages';
 import { type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { backupVersionOf } from '../data-version/version.ts';
@@ -9,7 +10,7 @@ import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { beginReturn } from '../recovery/abandon.ts';
 import { spend, unpublish } from '../recovery/clearing.ts';
 import { isPast } from '../steps/deadline.ts';
-import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
+import { conclude, type Decision, persist, resultAbout, selfEndingWait, wait } from '../steps/decision.ts';
 import type { MigrationAsks } from '../steps/effects.ts';
 import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
@@ -104,13 +105,13 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     undoes: [stateSchema],
   } as const;
   if (answerTo(e, effect) === undefined) yield* holdRoute(h);
-  if (isRunning(e, effect)) yield wait(`the restore of ${file}`, 'it ends by itself');
+  if (isRunning(e, effect)) yield selfEndingWait(`the restore of ${file}`, 'it ends by itself');
   const answered = yield* ask(e, effect);
   if (answered.outcome.ok) {
     const row = { epoch, activation: null };
     const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
     // A file is deleted with the other backups. Nothing deletes a database.
-    const left = answered.outcome.value.keptIn.filter((place) => place.startsWith('the database '));
+    const left = answered.outcome.value.keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
     const warnings = left.map((place) => `The failed migration's data is still in ${place}.`);
     return persist(state, {
       migration: { ...migration, step: 'restored' },

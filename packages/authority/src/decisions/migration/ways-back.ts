@@ -1,5 +1,6 @@
 import { codeVersionOf, versionBeside } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
@@ -89,7 +90,7 @@ export function suggestRestore(why: Refusal, record: TargetRecord, subject: Depl
   if (!isEarlier || !['rehearsal-failed', 'migration-rehearsal-failed'].includes(why.code)) return why;
   const { target } = record;
   const remedy =
-    'A later version may have changed the data. To go back to both the version and its data, and lose every write ' +
+    `${MARKS.dataChangedLater} To go back to both the version and its data, and lose every write ` +
     `since, choose a backup from before the change in the list of: ${choosingBackup(target)}`;
   return { ...why, remedy };
 }

@@ -14,7 +14,15 @@ import { mayMove, moved } from '../machine/moving.ts';
 import { unpublish } from '../recovery/clearing.ts';
 import { acceptState } from '../state/steps.ts';
 import { isPast, plannedUntilMs, unplanned } from '../steps/deadline.ts';
-import { conclude, type Decision, type Persist, persist, resultAbout, wait } from '../steps/decision.ts';
+import {
+  conclude,
+  type Decision,
+  type Persist,
+  persist,
+  resultAbout,
+  selfEndingWait,
+  wait,
+} from '../steps/decision.ts';
 import type { EffectOf, EffectResult } from '../steps/effects.ts';
 import { type DeployEvidence, isGone, isRunning, planOf } from '../steps/evidence.ts';
 import {
@@ -164,7 +172,7 @@ function* nextPlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Plan> {
   const untilMs = plannedUntilMs(tx, e);
   if (isPast(e, untilMs)) yield fail(unplanned(tx.target, e));
   const what = 'the source and its plan';
-  const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
+  const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, code: 'plan', untilMs, failFast: true });
   return plan;
 }
 
@@ -190,7 +198,7 @@ export function* replaceState(
   const followedBy = deploymentAfter(tx, e);
   const accepted = undoing(e, planOf(e, plan), followedBy !== undefined);
   const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...accepted };
-  if (isRunning(e, effect)) yield wait('the copy of the old state, and its replacement', 'it ends by itself');
+  if (isRunning(e, effect)) yield selfEndingWait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);
   const { outcome } = answered;
   // Continuity restarts the service without a back-off. It was stopped on purpose, and a bad state may have caused its

@@ -1,4 +1,5 @@
 import { refusal } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { deployableOf } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { checkedPlan, planRecord } from '../candidate/preparing.ts';
@@ -40,8 +41,8 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
     return enter({ phase: 'materialized', plan: digest }, { extra, ...rehearsalOnly(plan, found) });
   }
   const entered = [
-    { phase: 'materialized', note: 'not-applicable' },
-    { phase: 'sealed', note: `retained: commit ${subject.revision.slice(0, 12)}` },
+    { phase: 'materialized', note: MARKS.notApplicable },
+    { phase: 'sealed', note: `${MARKS.retained}commit ${subject.revision.slice(0, 12)}` },
   ] as const;
   const target = withCandidate(e.target, subject.release, plan);
   return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target, ...rehearsalOnly(plan, found) });

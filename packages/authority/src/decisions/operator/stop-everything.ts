@@ -13,7 +13,7 @@ import { isForcedStop } from '../life/forced-stop.ts';
 import { awaitPodsGone } from '../pods/pods-gone.ts';
 import { awaitRequests, stopProcess } from '../recovery/clearing.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { enter, type Persist, persist, wait } from '../steps/decision.ts';
+import { enter, type Persist, persist, selfEndingWait, wait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from '../steps/steps.ts';
@@ -30,7 +30,9 @@ export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Per
   const other = takenBy ?? restart ?? draining[0];
   if (other !== undefined) {
     if (awaitedBy !== tx.id) yield persist(tx.state, { target: { awaitedBy: tx.id } });
-    yield wait(`${other}, which is still at work on the service`, 'it ends by itself', { wakeAtMs: nextLookMs(e) });
+    yield selfEndingWait(`${other}, which is still at work on the service`, 'it ends by itself', {
+      wakeAtMs: nextLookMs(e),
+    });
   }
   const last = lastServed(e.target);
   const plan = last === null ? {} : { plan: last.plan };

@@ -16,7 +16,7 @@ export function* takeOver(tx: TransactionRecord, e: DeployEvidence, confirm: str
     yield fail(unplanned(tx.target, e));
   }
   const what = 'the source and its plan';
-  const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, untilMs, failFast: true });
+  const { plan } = yield* attempt(e, { kind: 'plan', ref: null }, { what, code: 'plan', untilMs, failFast: true });
   const at = { tx, e, plan, confirm, untilMs };
   const claim = yield* foreignClaim(at);
   const record = yield* claim === null ? setAside(at) : consent(at, claim);

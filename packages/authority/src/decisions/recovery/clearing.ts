@@ -13,7 +13,7 @@ import { lockOut } from '../database/roles.ts';
 import { keptAfterAbort } from '../handover/kept.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
-import { conclude, type Decision, enter, persist, resultAbout, wait } from '../steps/decision.ts';
+import { conclude, type Decision, enter, persist, resultAbout, selfEndingWait, wait } from '../steps/decision.ts';
 import type { NextBuild } from '../steps/effects.ts';
 import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, bestEffort, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
@@ -101,7 +101,7 @@ export function* awaitRequests(
   const what = `${open ?? 'an unknown number of'} requests of ${incarnation} to end`;
   const wakeAtMs = Math.min(retryAtMs(answered), answered.atMs + 250, untilMs);
   const remedy = `they are ended at the deadline, rollout.drain_ms in ${bindingFile(tx.target)}`;
-  yield retryAfter(e, effect, wait(what, remedy, { untilMs, wakeAtMs }));
+  yield retryAfter(e, effect, selfEndingWait(what, remedy, { untilMs, wakeAtMs }));
 }
 
 /** Stops a launch, and then locks it out of PostgreSQL (P2). It may use its database while it shuts down. */

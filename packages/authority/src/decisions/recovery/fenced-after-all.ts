@@ -4,7 +4,7 @@ import { isRestarting } from '../candidate/intent.ts';
 import { incumbentsOf, untakeable } from '../checks/lease-check.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { type Decision, wait } from '../steps/decision.ts';
+import { type Decision, selfEndingWait } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { beginReturn, leaseStaysPut, whyBarred } from './abandon.ts';
 
@@ -39,6 +39,6 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
     : untakeable(tx, e, planOf(e, subject.plan));
   // The other transaction may itself wait for an operator.
   const remedy = `it ends by itself, unless idunn incidents ${tx.target} shows that it needs an operator`;
-  if (busy !== null) return wait(busy, remedy, { wakeAtMs: nextLookMs(e) });
+  if (busy !== null) return selfEndingWait(busy, remedy, { wakeAtMs: nextLookMs(e) });
   return beginReturn(e, handover, state.why, { takenBy: tx.id });
 }

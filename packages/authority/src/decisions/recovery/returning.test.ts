@@ -22,7 +22,7 @@ import {
 import { decide } from '../decide.ts';
 import { effectKey } from '../steps/effect-keys.ts';
 import type { Effect } from '../steps/effects.ts';
-import type { DeployEvidence } from '../steps/evidence.ts';
+import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 
 test('I10: on the way back, launches that were ended for lying are not told to have exited', () => {
   const launch = { ...launchOf(OLD, 'act-again', 13), step: 'observed' as const };
@@ -149,7 +149,7 @@ test('I1: with nobody to return to, the lease of somebody whom this deployment n
   const behind = { ...first, state: told.state };
   const waiting = held('act-other', unissued, behind);
   assert.equal(waiting.kind === 'wait' && waiting.incident, 'lease-row-unexpected');
-  assert.equal(held('act-other', { issued: true, found: unknown('not read') }).kind, 'persist');
+  assert.equal(held('act-other', { issued: true, found: NOT_READ }).kind, 'persist');
   const target = { ...TARGET, queue: ['tx-1', 'tx-2'] };
   const next = step({ rows: seen(rows(7, 'act-other')), route: absent, target }, behind);
   assert.ok(next.kind === 'persist' && next.state.phase === 'returning' && next.state.settled);

@@ -1,5 +1,6 @@
 import { traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -51,7 +52,10 @@ export function startArrival(
   const past = { ...(dataUntilMs !== undefined && { dataUntilMs }), ...(jobs && { jobs }) };
   const arrival = { transaction: tx.id, stamp, ...past, at: e.now };
   const target = { ...stopped.target, takenBy: null, arrival };
-  return enter({ phase: 'expected-published', subject }, { ...stopped, target, cut: null, note: `stamp ${stamp}` });
+  return enter(
+    { phase: 'expected-published', subject },
+    { ...stopped, target, cut: null, note: `${MARKS.stamp}${stamp}` },
+  );
 }
 
 /**

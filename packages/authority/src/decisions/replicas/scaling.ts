@@ -1,4 +1,5 @@
 import { type Refusal, refusal } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import type { FurtherReplica, ReplicaOrder } from '../../ports/replica-port.ts';
 import { deployableOf } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';
@@ -7,7 +8,16 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { scalePods } from '../pods/scale-pods.ts';
 import { nextLookMs } from '../steps/deadline.ts';
-import { conclude, type Decision, enter, persist, resultAbout, type Wait, wait } from '../steps/decision.ts';
+import {
+  conclude,
+  type Decision,
+  enter,
+  persist,
+  resultAbout,
+  selfEndingWait,
+  type Wait,
+  wait,
+} from '../steps/decision.ts';
 import { can, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { withCount } from './count.ts';
@@ -96,10 +106,9 @@ function* give(
 
 export function awaited(e: DeployEvidence, { replica, waitsOn }: FurtherReplica): Wait {
   const what = `replica ${replica}${waitsOn === null ? '' : `: ${waitsOn.what}`}`;
-  return wait(what, waitsOn?.remedy ?? 'it ends by itself', {
-    untilMs: waitsOn?.untilMs ?? null,
-    wakeAtMs: nextLookMs(e),
-  });
+  const times = { untilMs: waitsOn?.untilMs ?? null, wakeAtMs: nextLookMs(e) };
+  if (waitsOn === null) return selfEndingWait(what, 'it ends by itself', times);
+  return { ...wait(what, waitsOn.remedy, times), endsAlone: waitsOn.endsAlone === true };
 }
 
 /** Stops the surplus replicas concurrently. Each leaves the route, drains and is confirmed gone. */
@@ -134,7 +143,9 @@ function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor
     yield* cancelOrder(tx, e, one);
     yield awaited(e, one);
   }
-  const why = refusal('cancelled-by-operator', `${actor} cancelled it in scaling. ${whatRuns(e)}`);
+  const why = refusal('cancelled-by-operator', `${actor} cancelled it in scaling. ${whatRuns(e)}`, {
+    detail: subcode('cancelled-in-scaling'),
+  });
   return conclude(state, 'cancelled', resultAbout(e.target.admitted, why));
 }
 

@@ -14,7 +14,7 @@ import { keepPods } from '../pods/keep-pods.ts';
 import { whyNotClaimed } from '../region/home.ts';
 import { earliest } from '../steps/decision.ts';
 import type { Effect } from '../steps/effects.ts';
-import { bootOf, can, NOT_READ } from '../steps/evidence.ts';
+import { bootOf, can, isUnread, NOT_READ } from '../steps/evidence.ts';
 import { ask, decideBy, retryAfter, retryDelayMs } from '../steps/steps.ts';
 import { keepCompanions } from './companions.ts';
 import { crashLoop, withCrashLoop } from './crash-loop.ts';
@@ -56,7 +56,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
     const isDue = e.process.kind === 'absent' && silent.standing === 'silent';
     return isDue ? restartReplica(e, replica, causeOf(e, replica)) : rest({ wait: awaitMachine(silent) });
   }
-  if (e.process.kind === 'unknown' && e.process.because === 'not read') return { kind: 'look', at: 'process' };
+  if (isUnread(e.process)) return { kind: 'look', at: 'process' };
   const away = whyNotClaimed(e.target.target, e.home, e.plan);
   if (away !== null) return restAway(e, away);
   if (e.sleep !== undefined) return decideBy(sleepOrWake(e, replica));

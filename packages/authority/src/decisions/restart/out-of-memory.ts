@@ -1,3 +1,4 @@
+import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import type { Replica } from '../../records/replica.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { sinceMs } from '../steps/deadline.ts';
@@ -5,14 +6,14 @@ import type { Concern, ContinuityEvidence } from './restart-steps.ts';
 
 export const KILLED_FOR_MEMORY = 'was killed because memory ran out';
 /** The first note of such a restart. `cause` stays `died`, since an earlier Idunn must still read the record. */
-export const OUT_OF_MEMORY_NOTE = `it ${KILLED_FOR_MEMORY}`;
+export const OUT_OF_MEMORY_NOTE = MARKS.outOfMemory;
 /** The incident stays open until the service has run this long without another kill. */
 const REPORTED_MS = 600_000;
 
 export const wasOutOfMemory = (e: ContinuityEvidence, replica: Replica): boolean =>
   e.outOfMemory?.activation === replica.document.activation;
 
-export const isAfterOutOfMemory = ({ log }: TransactionRecord): boolean => log[0]?.note === OUT_OF_MEMORY_NOTE;
+export const isAfterOutOfMemory = ({ log }: TransactionRecord): boolean => startsWithMark(log[0]?.note, 'outOfMemory');
 
 /** The restart is too quick for any other incident, and the cause is likely to return. */
 export function recentKill({ outOfMemory, now, target }: Pick<ContinuityEvidence, 'outOfMemory' | 'now' | 'target'>): {

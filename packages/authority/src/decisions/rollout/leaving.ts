@@ -4,7 +4,7 @@ import { isShared, type TransactionRecord } from '../../records/transaction.ts';
 import { awaitRequests } from '../recovery/clearing.ts';
 import { abort } from '../recovery/failing.ts';
 import { isPast } from '../steps/deadline.ts';
-import { act, type Decision, wait } from '../steps/decision.ts';
+import { act, type Decision, selfEndingWait } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { SHARE_TERM_MS } from './window.ts';
@@ -44,7 +44,11 @@ function* leave(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps
   const untilMs = tx.clock.startedAt.monotonicMs + SHARE_TERM_MS;
   if (!ends || isPast(e, untilMs)) return next;
   const what = `the router to end the share: ${answered.outcome.refusal.reason}`;
-  return yield retryAfter(e, end, wait(what, 'the share lapses by itself', { untilMs, wakeAtMs: retryAtMs(answered) }));
+  return yield retryAfter(
+    e,
+    end,
+    selfEndingWait(what, 'the share lapses by itself', { untilMs, wakeAtMs: retryAtMs(answered) }),
+  );
 }
 
 /** Open requests may finish once the incumbent serves again, unless the candidate writes without a lease (I1). */

@@ -5,7 +5,7 @@ import { isRevoked } from '../checks/permit.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { abort } from '../recovery/failing.ts';
 import { isPast, nextLookMs, spanEndMs } from '../steps/deadline.ts';
-import { act, type Persist, persist, type Wait, wait } from '../steps/decision.ts';
+import { act, type Persist, persist, selfEndingWait, type Wait, wait } from '../steps/decision.ts';
 import { type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { beginRollout } from './begin.ts';
 import { atStage, countsIn, decided, type NewDecision, paused, stageNote } from './changes.ts';
@@ -99,7 +99,7 @@ function* awaitIncumbent(at: Stage): Steps<Wait | null> {
     yield save(at, paused(after(at, { verdict: 'paused', because }), because, true));
   }
   const remedy = `it ends by itself; idunn rollout advance --all ${at.tx.target} promotes the new version without it`;
-  return { ...lookAgain(at, 'the old version to run again'), remedy };
+  return { ...lookAgain(at, 'the old version to run again'), remedy, endsAlone: true };
 }
 
 /** Acts on the window's verdict. Only a stage with pass rules advances automatically. */
@@ -155,11 +155,19 @@ function restingIn({ tx, e, record }: Stage): Wait {
   const [stage, verbs] = [stageNote(record), (names: string) => `idunn rollout ${names} ${tx.target}`];
   const wakeAtMs = nextLookMs(e);
   const { pause, shareOf } = record;
-  if (pause === undefined && isByHand(record)) return wait(`an operator, in ${stage}`, verbs('advance|abort'));
-  if (pause === undefined) return wait(`the window of ${stage}`, `it ends by itself; ${verbs('pause|advance|abort')}`);
+  if (pause === undefined && isByHand(record))
+    return wait(`an operator, in ${stage}`, verbs('advance|abort'), { code: 'rollout-operator' });
+  if (pause === undefined)
+    return selfEndingWait(`the window of ${stage}`, `it ends by itself; ${verbs('pause|advance|abort')}`, {
+      code: 'rollout-window',
+    });
   const remedy = verbs(shareOf === 'none' ? 'advance|abort' : 'resume|advance [--all]|abort');
   const incident = pause.stalled ? 'rollout-stalled' : undefined;
-  return wait(`an operator, paused in ${stage}; ${pause.because}`, remedy, { wakeAtMs, incident });
+  return wait(`an operator, paused in ${stage}; ${pause.because}`, remedy, {
+    code: 'rollout-operator',
+    wakeAtMs,
+    incident,
+  });
 }
 
 /** The record after a decision about its window. The decision stores the window's counts. */

@@ -1,4 +1,5 @@
 import { awaitsCarriedBuild, type StaticPlan, whyIncomplete } from '@idunn/config';
+import { MARKS } from '@idunn/kernel/messages';
 import type { Planned } from '@idunn/release';
 import type { ArriveRequest } from '../../records/move.ts';
 import type { SiteFlip } from '../../records/site.ts';
@@ -83,5 +84,8 @@ export function* beginSiteRollback(tx: TransactionRecord, e: DeployEvidence, to:
   }
   yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs, failFast: true });
   if (served?.directory === site.directory) yield* endIfServed(tx, e, served);
-  return enter({ phase: 'sealing', plan: site.plan, site }, { note: `retained: commit ${site.revision.slice(0, 12)}` });
+  return enter(
+    { phase: 'sealing', plan: site.plan, site },
+    { note: `${MARKS.retained}commit ${site.revision.slice(0, 12)}` },
+  );
 }

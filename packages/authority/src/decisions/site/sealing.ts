@@ -1,5 +1,6 @@
 import type { StaticPlan } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
+import { type WaitCode } from '@idunn/kernel/messages';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { passPermit, whySourceRevoked } from '../checks/permit.ts';
 import { passFreeze } from '../operator/freeze.ts';
@@ -7,7 +8,7 @@ import { whyArrivalOver } from '../region/arrive.ts';
 import { awaitHome } from '../region/claim-checks.ts';
 import { isRegional, whyNotClaimed, whyNotHome } from '../region/home.ts';
 import { isPast, nextLookMs, outOfPlanningTime, outOfTime } from '../steps/deadline.ts';
-import { type Decision, enter, persist, wait } from '../steps/decision.ts';
+import { type Decision, enter, persist, selfEndingWait, wait } from '../steps/decision.ts';
 import { type DeployEvidence, NOT_READ } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail, failOn } from '../steps/steps.ts';
 import { describeLink } from './flips.ts';
@@ -24,13 +25,17 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   if (isPast(e, untilMs)) yield fail(outOfTime('The release was not built and checked in time.', plan, 'sealMs'));
   if (isArrival) yield* failOn(whyArrivalOver(tx, e, request));
   else yield* awaitHome(e, whyNotHome(target, e.home, isRegional(plan)), untilMs);
-  const long = (what: string) => ({ what, untilMs, failFast: true });
+  const long = (what: string, code?: WaitCode) => ({ what, code, untilMs, failFast: true });
   const { site } = state;
   if (site === null) {
     yield* failOn(whySourceRevoked(e, plan));
     const asked = { plan: state.plan };
     yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
-    const { release, stepsMs } = yield* attempt(e, { kind: 'seal', ...asked }, long('the recipe’s steps and the seal'));
+    const { release, stepsMs } = yield* attempt(
+      e,
+      { kind: 'seal', ...asked },
+      long('the recipe’s steps and the seal', 'seal'),
+    );
     // Retain the release, so that a second attempt needs no build.
     const changes = { foreignMs: stepsMs, target: { retained: [release.release] } };
     return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
@@ -39,7 +44,8 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
   const { warnings } = yield* attempt(e, checkOf(tx, site), long(CHECK));
   const { takenBy } = e.target;
-  if (takenBy !== null) yield wait(`${takenBy}, which takes the service down`, 'it ends by itself', { untilMs });
+  if (takenBy !== null)
+    yield selfEndingWait(`${takenBy}, which takes the service down`, 'it ends by itself', { untilMs });
   // No freeze stops a move or a failover.
   const freeze = isArrival ? null : { freeze: yield* passFreeze(tx, e, 'sealing') };
   const previous = yield* readLink(e, plan, untilMs);

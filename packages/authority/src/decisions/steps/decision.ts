@@ -1,4 +1,5 @@
 import type { Digest, Moment, Refusal } from '@idunn/kernel';
+import { type WaitCode, type WaitFacts } from '@idunn/kernel/messages';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import type { BackPhase, OutcomeName, Phase, SitePhase } from '../../model/phase.ts';
 import type { DataVersion } from '../../records/data-version.ts';
@@ -79,7 +80,7 @@ export interface Act {
 }
 
 /** Every wait names its cause and its remedy, so that a deployment never hangs silently. */
-export interface Wait {
+export interface Wait extends WaitFacts {
   readonly kind: 'wait';
   readonly what: string;
   readonly remedy: string;
@@ -99,17 +100,27 @@ export type Decision<Write = Persist, Pause = Wait> = (Write | Act | Pause) & { 
 
 export const act = (effect: Effect): Act => ({ kind: 'act', effect });
 
-export const wait = (
-  what: string,
-  remedy: string,
-  more: { untilMs?: number | null; wakeAtMs?: number | null; incident?: IncidentCode | undefined } = {},
-): Wait => ({
+interface WaitOptions {
+  readonly untilMs?: number | null;
+  readonly wakeAtMs?: number | null;
+  readonly incident?: IncidentCode | undefined;
+  readonly code?: WaitCode | undefined;
+}
+
+export const wait = (what: string, remedy: string, more: WaitOptions = {}): Wait => ({
   kind: 'wait',
   what,
   remedy,
   untilMs: more.untilMs ?? null,
   wakeAtMs: more.wakeAtMs ?? null,
   ...(more.incident === undefined ? {} : { incident: more.incident }),
+  ...(more.code === undefined ? {} : { code: more.code }),
+});
+
+/** A wait that needs no operator. Its remedy only says how it ends. */
+export const selfEndingWait = (what: string, remedy: string, more: WaitOptions = {}): Wait => ({
+  ...wait(what, remedy, more),
+  endsAlone: true,
 });
 
 type Changes = Partial<Omit<Persist, 'kind' | 'state'>>;

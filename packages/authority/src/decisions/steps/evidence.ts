@@ -155,7 +155,10 @@ export interface DeployEvidence extends CommonEvidence {
   readonly isBoundToCluster?: true;
 }
 
-export const NOT_READ = unknown('not read');
+export const NOT_READ: Evidence<never> = Object.assign(unknown('not read'), { isUnread: true });
+
+/** Whether nobody has looked yet. A look that has failed is `unknown` too. */
+export const isUnread = (evidence: Evidence<unknown>): boolean => 'isUnread' in evidence;
 export const UNREAD_SLOT: ActivationEvidence = {
   found: NOT_READ,
   process: NOT_READ,

@@ -1,6 +1,7 @@
 import { catalogue, type Outcome, type Refusal } from '@idunn/kernel';
+import { type WaitCode } from '@idunn/kernel/messages';
 import type { Phase } from '../../model/phase.ts';
-import { type Act, act, type Decision, earliest, type Wait, wait } from './decision.ts';
+import { type Act, act, type Decision, earliest, selfEndingWait, type Wait, wait } from './decision.ts';
 import type { Effect, EffectAnswer, EffectKind, EffectOf, EffectResult } from './effects.ts';
 import { type AnswerOf, answerTo, type CommonEvidence, isRunning } from './evidence.ts';
 
@@ -46,6 +47,7 @@ export const retryAfter = <P extends Pick<Wait, 'wakeAtMs'>>(e: CommonEvidence, 
 /** How a wait for an effect is shown to the operator. */
 export interface RetryOptions {
   readonly what: string;
+  readonly code?: WaitCode | undefined;
   readonly untilMs: number | null;
   /** `idunn doctor` by default. */
   readonly remedy?: string;
@@ -55,14 +57,16 @@ export interface RetryOptions {
 
 /** Runs an effect again after its back-off. */
 export function repeat<K extends EffectKind>(e: CommonEvidence, effect: EffectOf<K>, options: RetryOptions): Decision {
-  const { what, remedy = 'idunn doctor', untilMs } = options;
+  const { what, code, remedy = 'idunn doctor', untilMs } = options;
   const last = answerTo(e, effect);
   const wakeAtMs = last === undefined ? e.now.monotonicMs : retryAtMs(last);
-  return retryAfter(e, effect as Effect, wait(what, remedy, { untilMs, wakeAtMs }));
+  const pause = wait(what, remedy, { code, untilMs, wakeAtMs });
+  return retryAfter(e, effect as Effect, last?.outcome.ok === false ? { ...pause, hasFault: true } : pause);
 }
 
-const afterRefusal = ({ what, untilMs }: RetryOptions, { reason, remedy }: Refusal): RetryOptions => ({
+const afterRefusal = ({ what, code, untilMs }: RetryOptions, { reason, remedy }: Refusal): RetryOptions => ({
   what: `${what}: ${reason}`,
+  code,
   remedy,
   untilMs,
 });
@@ -74,7 +78,7 @@ export function* outcomeOf<K extends EffectKind>(
   options: RetryOptions,
 ): Steps<Outcome<EffectResult<K>>> {
   const { what, untilMs, failFast = false } = options;
-  if (isRunning(e, effect as Effect)) yield wait(what, 'it ends by itself', { untilMs });
+  if (isRunning(e, effect as Effect)) yield selfEndingWait(what, 'it ends by itself', { code: options.code, untilMs });
   const { outcome } = yield* ask<K>(e, effect);
   if (outcome.ok) return outcome;
   const { code } = outcome.refusal;

@@ -7,4 +7,10 @@ export interface WaitNote {
   readonly until: string | null;
   /** The command or action that ends the wait. */
   readonly remedy: string;
+  /** Names the usual waits, such as `seal` or `rehearsal`. Later versions may add codes. */
+  readonly code?: string;
+  /** Whether the remedy only says that the wait ends without an operator. Versions up to 0.2.0 omit it. */
+  readonly endsAlone?: boolean;
+  /** A refusal or a full disk prolongs the wait. */
+  readonly hasFault?: boolean;
 }

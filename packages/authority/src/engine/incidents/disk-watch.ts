@@ -80,6 +80,12 @@ export class DiskWatch {
   explainWait(wait: Wait): Wait {
     const { full } = this;
     if (full === null) return wait;
-    return { ...wait, what: `${wait.what.replace(/\.$/, '')}; ${full}`, remedy: withFreeSpace(wait.remedy) };
+    return {
+      ...wait,
+      what: `${wait.what.replace(/\.$/, '')}; ${full}`,
+      remedy: withFreeSpace(wait.remedy),
+      endsAlone: false,
+      hasFault: true,
+    };
   }
 }

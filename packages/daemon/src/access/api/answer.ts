@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { API_HEADER, API_VERSION, type DeepReadonly, type Problem } from '@idunn/client';
 import { type Code, type Outcome, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { FastifyReply } from 'fastify';
 import type { z } from 'zod';
 
@@ -40,7 +41,7 @@ function statusOf(code: Code): number {
 export function readBody<T>(schema: z.ZodType<T>, body: unknown): Outcome<T> {
   const parsed = schema.safeParse(body);
   if (parsed.success) return { ok: true, value: parsed.data };
-  const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || 'body'}: ${issue.message}`);
+  const faults = parsed.error.issues.map((issue) => `${issue.path.join('.') || MARKS.wholeBody}: ${issue.message}`);
   return { ok: false, refusal: refusal('request-invalid', faults.join('; '), { detail: faults }) };
 }
 

@@ -1,6 +1,7 @@
 import { hasNoProcess, WHOLE_FLEET } from '@idunn/authority';
 import type { Problem } from '@idunn/client';
 import { type Outcome, ok, refusal, refused, StoreFault } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import { type FastifyBaseLogger, type FastifyInstance, fastify, LogController } from 'fastify';
 import { domainRoutes } from '../../apps/domains/routes.ts';
 import { execRoutes } from '../../apps/exec/routes.ts';
@@ -75,7 +76,10 @@ export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
     if (error instanceof StoreFault) return send(reply, refused(refusal(error.code, error.message)));
     return send(reply, refused(refusal('daemon-failed', error.message ?? 'a fault without a message')));
   });
-  server.setNotFoundHandler((request, reply) => invalid(reply, `there is no ${request.method} ${request.url}`));
+  server.setNotFoundHandler((request, reply) => {
+    const reason = `there is no ${request.method} ${request.url}`;
+    return send(reply, refused(refusal('request-invalid', reason, { detail: subcode('unknown-route') })));
+  });
   return server;
 }
 
@@ -103,7 +107,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     if (elsewhere !== null) return refused(elsewhere);
     return refused(
       refusal('target-unknown', `the fleet ${fleet.value.fleet} has no service ${target}`, {
-        detail: { targets: fleet.value.targets },
+        detail: { targets: fleet.value.targets, unknownName: target },
       }),
     );
   };

@@ -61,7 +61,9 @@ export function pageRoutes(
     for (const target of targets) {
       if (!fleet.ok || fleet.value.targets.includes(target) || (await parts.engine.target(target)) !== null) continue;
       const reason = `the fleet ${fleet.value.fleet} has no service ${target}`;
-      return refused(refusal('target-unknown', reason, { detail: { targets: fleet.value.targets } }));
+      return refused(
+        refusal('target-unknown', reason, { detail: { targets: fleet.value.targets, unknownName: target } }),
+      );
     }
     return null;
   }

@@ -2,6 +2,7 @@ import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tableText } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import type { FleetSource } from '../../core/fleet/fleet-source.ts';
 
 const TABLE = tableText('acme', { directory: 'https://acme-v02.api.letsencrypt.org/directory', agree_to_terms: true });
@@ -10,14 +11,16 @@ const TABLE = tableText('acme', { directory: 'https://acme-v02.api.letsencrypt.o
 export async function ensureAuthority(fleet: FleetSource, hasAgreed: boolean): Promise<Outcome<'named'>> {
   if ((await fleet.read()).fleet.acme !== undefined) return ok('named');
   const file = join(fleet.directory, 'fleet.toml');
-  const not = (reason: string, remedy: string): Outcome<never> =>
-    refused(refusal('acme-not-configured', reason, { remedy }));
   if (!hasAgreed) {
     const reason = 'Certificates from Let’s Encrypt need your consent to https://letsencrypt.org/repository/.';
-    return not(reason, `Add --agree-to-terms, or name another authority under [acme] in ${file}.`);
+    const remedy = `Add --agree-to-terms, or name another authority under [acme] in ${file}.`;
+    return refused(refusal('acme-not-configured', reason, { remedy, detail: subcode('terms-not-agreed') }));
   }
   const failure = await appendFile(file, TABLE).then(() => null, String);
-  if (failure !== null) return not(`${file} was not changed: ${failure}.`, `Add these lines to it:${TABLE}`);
+  if (failure !== null) {
+    const remedy = `Add these lines to it:${TABLE}`;
+    return refused(refusal('acme-not-configured', `${file} was not changed: ${failure}.`, { remedy }));
+  }
   await fleet.read();
   return ok('named');
 }

@@ -42,20 +42,25 @@ const callersIn = (deps: DomainDeps, { binding }: BindingDocument): readonly str
     othersThan(deps, binding.target).map((one) => one.binding),
   );
 
-function consequences(deps: DomainDeps, before: BindingDocument, after: BindingDocument): string[] {
+function consequences(
+  deps: DomainDeps,
+  before: BindingDocument,
+  after: BindingDocument,
+): { address: string[]; callers: string[] } {
   const [from, to] = [addressOf(before), addressOf(after)];
   const { target, route } = after.binding;
-  if (from === to || from === '') return [];
+  if (from === to || from === '') return { address: [], callers: [] };
   const old = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
   const kept = route?.internal ?? before.binding.route?.internal;
-  return [
-    `The address of ${target} changes from ${old} to ${to}${to.includes('//127.') ? ', which is not public' : ''}.`,
-    ...callersIn(deps, after).map((one) =>
+  const reach = to.includes('//127.') ? ', which is not public' : '';
+  return {
+    address: [`The address of ${target} changes from ${old} to ${to}${reach}.`],
+    callers: callersIn(deps, after).map((one) =>
       kept
         ? `${one} still reaches it at ${kept.host}:${kept.port}.`
         : `${one} has a link to the old address. Run idunn up ${one} next.`,
     ),
-  ];
+  };
 }
 
 export async function changeDomains(
@@ -103,10 +108,13 @@ export async function changeDomains(
     ...removed.map((name) => ({ kind: 'domain.removed', body: { name } })),
   ];
   const variables = withHostVariables(bound, edited.value);
+  const additions = changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`);
+  const { address, callers } = consequences(deps, bound, edited.value);
   const notes = [
-    ...changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`),
+    ...additions,
     ...removed.map((name) => `Removed ${name}.`),
-    ...consequences(deps, bound, edited.value),
+    ...address,
+    ...callers,
     ...openPortNotes(edited.value.binding.route),
     ...variables.notes,
     ...added
@@ -117,7 +125,9 @@ export async function changeDomains(
   const { check } = await dnsChecker(deps, edited.value.binding);
   const dns = await Promise.all(added.map((name) => check(name)));
   const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by });
-  return applied.ok ? ok({ schema: 'idunn.route-change/v1', target, notes, dns, deployment: applied.value }) : applied;
+  if (!applied.ok) return applied;
+  const addressNotes = [...additions, ...address];
+  return ok({ schema: 'idunn.route-change/v1', target, notes, addressNotes, dns, deployment: applied.value });
 }
 
 export async function setPassword(

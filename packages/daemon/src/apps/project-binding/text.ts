@@ -3,6 +3,7 @@ import type { ChangeProjectRequest, DraftProjectRequest } from '@idunn/client';
 import { type BindingDocument, type ListenAddress } from '@idunn/config';
 import { tomlOf, withoutCommentLines, withSetting } from '@idunn/config/toml';
 import { DAILY_BACKUPS, listOf, quoted } from '@idunn/init';
+import { MARKS } from '@idunn/kernel/messages';
 import { DRAFT_LINE } from './stage.ts';
 
 /** With `originLines`, the commits come from a Git server. */
@@ -21,7 +22,7 @@ const PUSHED_SOURCE = [
 export function draftText(target: string, request: ProjectDraft, stateRoot: string): string {
   const { commit, files = [], dockerfile, profiles = [] } = request;
   const lines = [
-    '# Written by idunn up. All fields: docs/reference/binding.md.',
+    `# ${MARKS.generated} idunn up. All fields: docs/reference/binding.md.`,
     'schema = "idunn.binding/v1"',
     `target = ${quoted(target)}`,
     ...(request.machine === undefined ? [] : [`node = ${quoted(request.machine)}`]),

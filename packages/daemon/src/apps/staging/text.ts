@@ -1,5 +1,6 @@
 import { tomlOf } from '@idunn/config/toml';
 import { keyOf } from '@idunn/init';
+import { MARKS } from '@idunn/kernel/messages';
 
 type Entry = readonly [key: string, value: unknown];
 
@@ -22,6 +23,7 @@ export function stagingText(app: string, binding: object): string {
         ? entriesOf(table).map(([key, one]) => sectionOf(`${name}.${keyOf(key)}`, one))
         : sectionOf(name, table),
     );
-  const header = `# A staging of ${app}. Written by idunn ladder add, and yours to change: docs/guides/ladder.md.\n`;
+  const writtenBy = `${MARKS.generated} idunn ladder add`;
+  const header = `# A staging of ${app}. ${writtenBy}, and yours to change: docs/guides/ladder.md.\n`;
   return [header, ...entries.filter((entry) => !isTable(entry)).map(lineOf), ...sections].join('');
 }

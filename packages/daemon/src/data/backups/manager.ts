@@ -12,6 +12,7 @@ import {
 import { codeVersionOf, type Plan, type StateContract } from '@idunn/config';
 import type { HostBackups, LocatedBackups } from '@idunn/host';
 import { type Digest, type Json, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import {
   type BackupFile,
   hasOwnName,
@@ -32,8 +33,6 @@ export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
 const RECENT_ENTRIES = 100;
-
-const FOR_PREVIEWS = 'a copy for previews, which the next such copy replaces';
 
 export interface BackupOrder {
   readonly target: string;
@@ -163,14 +162,15 @@ export class BackupKeeper {
     const isBefore = own[0]?.manifest.project !== undefined && own[0].manifest.kind === 'deployment';
     if (own[0] && own[0].manifest.revision === version && !isBefore) return ok(own[0]);
     onTake();
-    const order = { target, kind: 'manual', by: { ...by, reason: FOR_PREVIEWS } } as const;
+    const order = { target, kind: 'manual', by: { ...by, reason: MARKS.forPreviews } } as const;
     const earlier = [...own, ...(await this.snapshotsOf(target))];
     // This becomes the newest backup, so it needs its snapshots too.
     const taken = await this.take(order, signal, settings);
     if (taken.ok && taken.value.manifest.target !== target)
       return refused(refusal('nothing-to-back-up', `${target} has no data yet.`));
     for (const old of taken.ok ? earlier : [])
-      if (old.manifest.reason === FOR_PREVIEWS && hasOwnName(old)) await this.#delete(old.manifest.target, old.file);
+      if (old.manifest.reason === MARKS.forPreviews && hasOwnName(old))
+        await this.#delete(old.manifest.target, old.file);
     return taken;
   }
 

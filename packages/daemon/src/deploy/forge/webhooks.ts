@@ -43,7 +43,7 @@ export class Webhooks {
     if (!reading.ok) return reading;
     const binding = reading.value.fleet.bindings.get(target)?.binding;
     if (binding === undefined) {
-      const detail = { targets: reading.value.targets };
+      const detail = { targets: reading.value.targets, unknownName: target };
       return refused(refusal('target-unknown', `No binding names the service ${target}.`, { detail }));
     }
     const value = { name: WEBHOOK_SECRET, bytes: Buffer.from(freshSecret()) };

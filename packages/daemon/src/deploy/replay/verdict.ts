@@ -1,5 +1,6 @@
 import type { ReplayedPage, ReplaySummary } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS, replayNote } from '@idunn/kernel/messages';
 import { maskPath, outputMask, patternFor } from './mask.ts';
 import { isRedirect, type SampledRequest } from './sample.ts';
 
@@ -21,7 +22,7 @@ const NO_NETWORK = [
 ];
 
 export const notTried = (because: string): ReplaySummary => ({
-  note: `real requests not tried: ${because}`,
+  note: MARKS.notReplayed + because,
   warnings: [],
 });
 
@@ -94,8 +95,7 @@ export function judgeReplay(
   ].join(', ');
   const rest = { warnings, ...(alike.length > 0 && { hasFailedAlike: true as const }) };
   if (count === 0) return ok({ ...notTried(`on the copy, ${others || 'none was answered'}`), ...rest });
-  const failed = broken.length === 0 ? '' : `, and ${broken.length} failed`;
-  const note = `tried ${count} real request${count === 1 ? '' : 's'} on the copy${failed}`;
+  const note = replayNote(count, broken.length);
   return ok({ note: others === '' ? note : `${note} (not tried: ${others})`, ...rest, tried: count });
 }
 

@@ -1,4 +1,5 @@
 import { GUESS_MARK, type Outcome, refusal, refused } from '@idunn/kernel';
+import { hasMark } from '@idunn/kernel/messages';
 import type { ReleaseService } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord } from '../../core/records.ts';
@@ -19,7 +20,7 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     const bound = fleet.last.fleet.bindings.get(target);
     const { origin = '' } = bound?.binding.source ?? {};
     // The request waits for this fetch, which a binding by hand with a remote origin is spared.
-    const isSpared = /:\/\/|@/.test(origin) && bound?.document.text.includes('Written by') !== true;
+    const isSpared = /:\/\/|@/.test(origin) && !hasMark(bound?.document.text, 'generated');
     if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
     // Another environment has run this recipe, or a signer vouches for the commit.
     const { staging_of: production, source } = bound.binding;

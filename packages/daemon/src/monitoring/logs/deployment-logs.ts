@@ -1,6 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EngineEvent } from '@idunn/authority';
+import { waitFacts } from '@idunn/kernel/messages';
 import { removeTree } from '@idunn/kernel/ownership';
 
 const LIMITS = { logsOfService: 50, open: 256, lines: 1_000, waits: 100, characters: 500 } as const;
@@ -60,7 +61,7 @@ export class DeploymentLogs {
     const file = join(directory, transaction);
     const lines = [...wait, ...progress].map((event) => `${JSON.stringify(event)}\n`).join('');
     // A crash loop must not push out the logs of deployments.
-    if (progress.length === 0 && !lines.includes(' on a copy') && !existsSync(file)) return;
+    if (progress.length === 0 && !wait.some(isOnCopy) && !existsSync(file)) return;
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
       appendFileSync(file, lines, { mode: 0o600 });
@@ -71,4 +72,9 @@ export class DeploymentLogs {
       this.#onFault(fault);
     }
   }
+}
+
+function isOnCopy(event: EngineEvent): boolean {
+  const { code } = waitFacts(event.event === 'wait' ? event.wait : null);
+  return code === 'rehearsal' || code === 'migration-rehearsal' || code === 'replay';
 }

@@ -1,5 +1,6 @@
 // The trial of a project's backup. Idunn knows none of its databases, so only a start on the data proves it.
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
+import { subcodeOf } from '@idunn/kernel/messages';
 import { type BackupManifest, backupAt, isObstacle, runArchiver, stateOf } from '@idunn/stores';
 import { makeDirectory } from '@idunn/system/files';
 import { type BackupFindings, type BackupTrialRequest, unloaded } from '../../runtime/rehearsal/migrate/try-backup.ts';
@@ -76,9 +77,10 @@ async function judge(
 }
 
 /** `null` if the start was not attempted, or was stopped from outside. */
-function whyStartFailed({ reason, detail }: Refusal): string | null {
-  const because = /^The rehearsal of \S+ failed: (.*)$/s.exec(reason)?.[1];
-  const { lastLines = [] } = Object(detail) as { readonly lastLines?: readonly string[] };
+function whyStartFailed(why: Refusal): string | null {
+  if (subcodeOf(why) !== 'start-failed') return null;
+  const because = why.reason.replace(/^The rehearsal of \S+ failed: /, '');
+  const { lastLines = [] } = Object(why.detail) as { readonly lastLines?: readonly string[] };
   const output = lastLines.slice(-QUOTED.lines).join(' | ').slice(-QUOTED.characters);
-  return because === undefined ? null : `${because}${output === '' ? '' : ` Its last output: ${output}`}`;
+  return `${because}${output === '' ? '' : ` Its last output: ${output}`}`;
 }

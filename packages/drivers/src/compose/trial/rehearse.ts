@@ -2,6 +2,7 @@
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { projectOf, type RehearsalContract, type StateContract } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
@@ -54,7 +55,7 @@ export async function rehearseProject(
   const { target, launch, state, rehearsal } = plan;
   if (state === null || rehearsal === null) throw new TypeError('a project always has a state and a rehearsal');
   if ((incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)))) {
-    progress({ step: 'trial', text: 'not tried' });
+    progress({ step: 'trial', text: MARKS.notTried });
     return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], 'there is no data to protect yet'));
   }
   progress({ step: 'trial', text: 'copying the data' });
@@ -183,7 +184,7 @@ async function giveUp(trial: Trial, failure: StartFailure, advice?: string): Pro
   // Only a wait that both versions have lost shortens the next one.
   const learned = { release: change.release, service, kind: isCompared ? kind : 'other' };
   await writeMemo(copy.context, change.plan.target, { ...memo, untried: learned, passed: undefined });
-  progress({ step: 'trial', text: 'not tried' });
+  progress({ step: 'trial', text: MARKS.notTried });
   const output = lastLines.length === 0 ? '' : `Its last line there: ${lastLines.at(-1)}\n`;
   return ok(untried(shape.changed, because, advice ?? output + wayToTry(failure, rehearsal.network === true)));
 }

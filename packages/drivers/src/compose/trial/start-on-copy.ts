@@ -1,5 +1,6 @@
 // Proves a backup: the project starts on its data.
 import { ok, refusal, refused } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import type { StartProjectOnCopy } from '../ports.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { yielding } from './attempt.ts';
@@ -18,7 +19,9 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
     const { target } = release;
     const failed = (because: string, lastLines: readonly string[] = []) => {
       const reason = `The rehearsal of ${target} failed: ${because}.`;
-      return refused(refusal('rehearsal-failed', reason, { detail: { lastLines: [...lastLines] } }));
+      return refused(
+        refusal('rehearsal-failed', reason, { detail: { ...subcode('start-failed'), lastLines: [...lastLines] } }),
+      );
     };
     const prepared = await prepareProject(context, release, copy.placement, signal);
     if (!prepared.ok) return prepared;

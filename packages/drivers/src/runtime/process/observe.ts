@@ -11,6 +11,7 @@ import {
   type Timers,
   unknown,
 } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ObservedRuntime, ProcessIdentity } from '@idunn/readiness';
 import { type Standpoint, vital } from '@idunn/system';
 import type { FileDigests } from './file-digests.ts';
@@ -46,7 +47,7 @@ export async function observeProcess(
   await pause(context.timers, PASSING_MS);
   const again = await look(handle, ticket, context);
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
-    ? unknown('its start script is on the way to its program')
+    ? unknown(`${MARKS.startScript} is on the way to its program`)
     : again;
 }
 
@@ -102,7 +103,7 @@ async function look(
             { executable: executable.digest, words, cwd: await readlink(`/proc/${identity.pid}/cwd`) },
             ticket,
           );
-    if (runs === 'becoming') return unknown('its start script has not ended in exec yet');
+    if (runs === 'becoming') return unknown(`${MARKS.startScript} has not ended in exec yet`);
     // The launcher and the program may share one executable. An unchanged argv proves which one was read.
     const after = await gateStateOf(identity.pid, ticket, files);
     if (after.kind !== 'seen') return after;

@@ -23,7 +23,7 @@ export const runNft: Nft = async (words) => {
 /** Asks the kernel to validate a table like Idunn's, without creating it. */
 export async function tryFirewall(fleet: string): Promise<DriverTrial> {
   const version = await runNft(['--version']);
-  if (!version.ok && version.refusal.reason === NOT_INSTALLED) {
+  if (!version.ok && findProgram('nft', PLACES) === null) {
     const remedy = 'Install nftables, for example with apt-get install nftables, or remove route.firewall.';
     return { kind: 'missing', because: NOT_INSTALLED, remedy };
   }

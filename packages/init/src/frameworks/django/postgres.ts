@@ -46,7 +46,7 @@ function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | nul
   const sign = postgresSign(facts);
   if (byUrl !== undefined && sign !== null && (!hasOther || files.some(({ text }) => PREFERS_URL.test(text)))) {
     const name = /["']([A-Z_]*_URL)["']/.exec(`${byUrl.value} ${last?.value}`)?.[1] ?? 'DATABASE_URL';
-    return { because: sign, variables: [login(name, 'url', `read in ${byUrl.where}`)], lines: [] };
+    return { ...sign, variables: [login(name, 'url', `read in ${byUrl.where}`)], lines: [] };
   }
   const [engine, second] = applying;
   if (engine === undefined || second !== undefined || hasOther || last === null) return null;

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { libc } from '@idunn/kernel/ownership';
 import { type MachineOverlayRequest, type MachineOverlays, NO_OVERLAYS } from '@idunn/system/sandbox/machine-overlays';
 import { parseMounts } from '../../sqlite-lease/mounts.ts';
@@ -13,7 +14,7 @@ const MOUNTER = new URL(import.meta.url.endsWith('.ts') ? './mounter.ts' : './mo
 const [UNSHARE, NSENTER] = ['/usr/bin/unshare', '/usr/bin/nsenter'];
 const MOUNTING_MS = 30_000;
 
-export const NOT_MOUNTED = 'The overlay for the rehearsal was not mounted';
+export const NOT_MOUNTED = MARKS.notMounted;
 /** `MNT_DETACH | UMOUNT_NOFOLLOW` */
 export const DETACH = 10;
 

@@ -15,9 +15,10 @@ export function rowsOf(
   plan: Answer<unknown> | null,
 ): readonly VariableRow[] {
   const rows = new Map<string, VariableRow>();
-  const faults = plan?.ok === false ? JSON.stringify(plan.refusal.detail ?? '') : '';
-  for (const [, name = ''] of faults.matchAll(/of the binding gives no value to (\w+)/g)) {
-    rows.set(name, { name, kind: 'new', state: 'missing' });
+  const detail = plan?.ok === false ? plan.refusal.detail : null;
+  const { faults = [] } = Object(detail) as { faults?: { missingVariable?: string }[] };
+  for (const { missingVariable: name } of faults) {
+    if (name !== undefined) rows.set(name, { name, kind: 'new', state: 'missing' });
   }
   const others = new Set(secrets);
   for (const { name, setting, state, locked } of variables) {

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { inLocalContainer, isServerKind, type Plan } from '@idunn/config';
 import { type Digest, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { leavesOutDatabase } from '@idunn/kernel/messages';
 import {
   type BackupCounts,
   type BackupManifest,
@@ -20,8 +21,6 @@ import { unlinkIfThere } from '@idunn/system/files';
 import { noMigration, runOnCopy } from '../sequence.ts';
 import type { MigrationDeps } from './deps.ts';
 import type { MigrationTasks } from './tasks.ts';
-
-const DATABASE_LEFT_OUT = /(?:\.db|\.sqlite3?|-wal) is left out/;
 
 export interface BackupTrialDeps extends Pick<MigrationDeps, 'backup' | 'rehearse' | 'servers' | 'inBackground'> {
   readonly programs: Pick<MigrationTasks, 'confinementOf'>;
@@ -193,7 +192,7 @@ async function judgeData(deps: BackupTrialDeps, plan: Plan, loaded: Loaded): Pro
   if (Object.keys(counts.rows).length === 0) {
     // The flaws then name what the app has written beside its stores.
     const flaws = manifest.flaws.filter((flaw) => !isSnapshotNote(flaw));
-    const isBeside = flaws.some((flaw) => counts.files === 0 || DATABASE_LEFT_OUT.test(flaw));
+    const isBeside = flaws.some((flaw) => counts.files === 0 || leavesOutDatabase(flaw));
     const holds = counts.files === 0 ? 'It holds no table and no file.' : 'It holds no table.';
     if (isBeside) return { outcome: 'failed', reason: `${holds} The app keeps its data outside the declared stores.` };
     if (counts.files === 0) return { outcome: 'loaded', reason: holds };

@@ -3,6 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, onTrialCopy } from '@idunn/stores';
 import {
@@ -307,7 +308,7 @@ function withCopyWarnings(started: Outcome<RehearsalPass>, warnings: readonly st
 }
 
 const WITHDRAWN = 'it was withdrawn';
-const NO_VERDICT = 'it ended without a verdict';
+const NO_VERDICT = `it ended ${MARKS.noVerdict}`;
 
 const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
   refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });

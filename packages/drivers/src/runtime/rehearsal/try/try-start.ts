@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { DatabaseAccess } from '@idunn/authority';
 import { containerOf, type Plan } from '@idunn/config';
 import { DEFAULT_HOME, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { TryRequest } from '@idunn/release';
 import { readSecret, type SecretValue } from '@idunn/system';
 import { readIfThere } from '@idunn/system/files';
@@ -79,7 +80,7 @@ export async function tryStart(
   if (result === null) {
     await closeOutput(place.files, options.timers);
     const detail = { lastLines: [...(await tailOf(place.log, LAST_LINES, redactor))] };
-    const reason = `The trial of ${target} ended without a result.`;
+    const reason = `The trial of ${target} ended ${MARKS.noResult}.`;
     return refused(refusal('rehearsal-failed', reason, { detail, remedy: 'Run idunn doctor, and try again.' }));
   }
   const facts = parseResult(result, (text) => redactText(redactor, text));

@@ -1,0 +1,161 @@
+// The only module that may read Idunn's own words. Nothing here may be reworded: released versions have written it.
+import type { AnyRefusal, Subcode, WaitCode, WaitFacts } from './codes.ts';
+
+/** What daemons up to 0.2.0 say. That version has exported this table. */
+export const SENTENCES = {
+  /** `what` of a wait. */
+  wait: {
+    plan: /^the source and its plan$/,
+    tree: /^the exact tree and its pinned inputs$/,
+    seal: /^the recipe’s steps and the seal$/,
+    rehearsal: /^the rehearsal on a copy/,
+    migrationRehearsal: /^the rehearsal of .* on a copy of the state$/,
+    replay: /^real requests on a copy$/,
+    drain: /^slow requests to finish/,
+    backup: /^the backup before [^:]*$/,
+    firstReading: /^the first good reading /,
+    firstPresence: /^the first signed presence /,
+    pods: /^the cluster: \d+ of \d+ pods are ready/,
+    active: /^act-\S+ to be active(?: under epoch \d+)?$/,
+    acknowledgement: /^the observer’s acknowledgement$/,
+    receipt: /^the observer’s Ready receipt$/,
+    observerStart: /^the observer: it is not (?:running|admitted) yet$/,
+    rolloutStage: / stage \d+/,
+  },
+  /** `remedy` of a wait that needs no operator action. */
+  endsAlone: {
+    byItself: /^it ends by itself/,
+    cut: /^they are cut at the deadline/,
+    ended: /^they are ended at the deadline/,
+    lapses: /^the share lapses by itself/,
+  },
+  /** `note` of a phase. */
+  note: {
+    commandSkipped: /the release command changed nothing on the copy, so it is skipped/,
+    notApplicable: /^not-applicable$/,
+    retained: /^retained: /,
+    nothingLeaves: /^nothing leaves$/,
+    stamp: /^stamp \d/,
+    writeGap: /: expected gap \d+ ms$/,
+    unasked: /^bound, but not asked/,
+    notReplayed: /^real requests not tried: /,
+    willFail: /will fail/,
+  },
+} as const;
+
+export const matchesAny = (text: string, patterns: readonly RegExp[]): boolean =>
+  patterns.some((pattern) => pattern.test(text));
+
+const WAITS: readonly (readonly [WaitCode, RegExp])[] = [
+  ['plan', SENTENCES.wait.plan],
+  ['tree', SENTENCES.wait.tree],
+  ['seal', SENTENCES.wait.seal],
+  ['rehearsal', SENTENCES.wait.rehearsal],
+  ['migration-rehearsal', SENTENCES.wait.migrationRehearsal],
+  ['replay', SENTENCES.wait.replay],
+  ['drain', SENTENCES.wait.drain],
+  ['backup', SENTENCES.wait.backup],
+  ['first-report', SENTENCES.wait.firstReading],
+  ['first-report', SENTENCES.wait.firstPresence],
+  ['pods', SENTENCES.wait.pods],
+  ['active', SENTENCES.wait.active],
+  ['observer-confirmation', SENTENCES.wait.acknowledgement],
+  ['observer-confirmation', SENTENCES.wait.receipt],
+  ['observer-start', SENTENCES.wait.observerStart],
+  ['rollout-window', /^the window of stage/],
+  ['rollout-operator', SENTENCES.wait.rolloutStage],
+];
+
+export function releasedWaitFacts(what: string, remedy: string): WaitFacts {
+  const code = WAITS.find(([, pattern]) => pattern.test(what))?.[0];
+  return { ...(code && { code }), endsAlone: matchesAny(remedy, Object.values(SENTENCES.endsAlone)) };
+}
+
+/** Refusals that a released daemon or bridge sends without a subcode. Every version sends `unknown-field` so. */
+const REFUSALS: readonly (readonly [Subcode, string, RegExp])[] = [
+  ['cancelled-in-scaling', 'cancelled-by-operator', / in scaling\./],
+  ['daemon-missing', 'daemon-unreachable', /: (?:it is not there|no process listens on it)$/],
+  ['daemon-of-another-user', 'daemon-unreachable', /belongs to another user$/],
+  ['no-fleet-named', 'fleet-not-found', /^no fleet:/],
+  ['terms-not-agreed', 'acme-not-configured', /need your consent/],
+  ['unknown-field', 'request-invalid', /^body: Unrecognized key/],
+  ['unknown-route', 'request-invalid', /^there is no (?:GET|POST) \/v1\//],
+];
+
+export const releasedSubcode = (why: AnyRefusal): Subcode | undefined =>
+  REFUSALS.find(([, code, pattern]) => code === why.code && pattern.test(why.reason))?.[0];
+
+export const releasedUnknownName = (reason: string): string | undefined =>
+  /(?:service|target) (\S+)$/.exec(reason)?.[1];
+
+/**
+ * Words that serve as codes where a released format has room for nothing but a text. The writer takes them from here,
+ * and may word the rest of its text freely.
+ */
+export const MARKS = {
+  // The note of a phase, in a transaction's record.
+  commandSkipped: 'the release command changed nothing on the copy, so it is skipped',
+  notApplicable: 'not-applicable',
+  nothingLeaves: 'nothing leaves',
+  notReplayed: 'real requests not tried: ',
+  outOfMemory: 'it was killed because memory ran out',
+  retained: 'retained: ',
+  stamp: 'stamp ',
+  unasked: 'bound, but not asked',
+  willFail: 'will fail',
+  writeGap: ': expected gap ',
+  // A warning, a remedy or a reason, in a record.
+  dataChangedLater: 'A later version may have changed the data.',
+  goingBack: 'going back to ',
+  ifLive: 'If this goes live: ',
+  ifMigrationFails: 'If the migration fails,',
+  possibleCause: 'A possible cause: ',
+  undoBlocked: 'Idunn may be unable to undo it',
+  // A backup's manifest.
+  forPreviews: 'a copy for previews, which the next such copy replaces',
+  leftOut: 'is left out',
+  restoreObstacle: 'A restore here would be refused.',
+  snapshot: ' backed up with it',
+  // An agent's answers and progress.
+  keptDatabase: 'the database ',
+  notTried: 'not tried',
+  reused: 'reused ',
+  reusedBuild: 'reused the build',
+  fromCache: ' from the cache: ',
+  startScript: 'its start script',
+  // A refusal of the API whose detail is a list.
+  wholeBody: 'body',
+  // A cause that other reasons quote.
+  noResult: 'without a result',
+  noVerdict: 'without a verdict',
+  notMounted: 'The overlay for the rehearsal was not mounted',
+  // A comment in a recipe or a binding.
+  carried: 'as in ',
+  generated: 'Written by',
+  generatedByInit: 'Written by idunn init',
+} as const;
+
+export type MarkName = keyof typeof MARKS;
+
+export const startsWithMark = (text: string | null | undefined, mark: MarkName): boolean =>
+  text?.startsWith(MARKS[mark]) === true;
+
+export const hasMark = (text: string | null | undefined, mark: MarkName): boolean =>
+  text?.includes(MARKS[mark]) === true;
+
+/** Whether a line of a build's progress says that a step came from the cache. */
+export const isCachedStep = (text: string): boolean => startsWithMark(text, 'reused') && hasMark(text, 'fromCache');
+
+/** Whether a flaw in a backup's manifest names a SQLite file that the backup lacks. */
+export const leavesOutDatabase = (flaw: string): boolean =>
+  ['.db', '.sqlite', '.sqlite3', '-wal'].some((ending) => flaw.includes(`${ending} ${MARKS.leftOut}`));
+
+/** The beginning of the phase's note that `replayIn` reads. */
+export const replayNote = (tried: number, failed: number): string =>
+  `tried ${tried} real request${tried === 1 ? '' : 's'} on the copy${failed === 0 ? '' : `, and ${failed} failed`}`;
+
+/** What a phase's note says about the real requests that were tried on the copy. */
+export function replayIn(notes: readonly (string | null)[]): { text: string; tried: number; failed: number } | null {
+  const found = /^tried (\d+) real requests? on the copy(?:, and (\d+) failed)?[^;\n]*/m.exec(notes.join('\n'));
+  return found && { text: found[0], tried: Number(found[1]), failed: Number(found[2] ?? 0) };
+}

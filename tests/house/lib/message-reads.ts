@@ -1,0 +1,51 @@
+import type { Fault, Repository, SourceFile } from './repository.ts';
+import { lineOf } from './scan.ts';
+
+/** The one module that knows the wording of released versions. */
+const EDGE = 'packages/kernel/src/messages/released-wording.ts';
+
+/** A value that holds words for people, as its name shows. */
+const NAMES = 'reason|remedy|note|detail|message|what|why|because|warning|flaw|mend|advice|summary|title';
+const MESSAGE = String.raw`\b(?:(?:${NAMES})\b|messageOf\(\w+\)|String\(error\))`;
+const SEARCH = 'includes|startsWith|endsWith|match|matchAll|search|indexOf';
+
+const READS = [
+  new RegExp(String.raw`${MESSAGE}(?: \?\? ''\)|\.\w+\(\))?\s*\??\.(?:${SEARCH})\(`, 'g'),
+  new RegExp(String.raw`\.(?:test|exec)\([^)]*${MESSAGE}(?!\??\.code)`, 'g'),
+  new RegExp(String.raw`${MESSAGE} [!=]== (?!MARKS\.)[A-Z_]{3}`, 'g'),
+  /\bSENTENCES\b[.;[]|\bmatchesAny\(/g,
+];
+const COMPARISON = new RegExp(`${MESSAGE} [!=]== (?=')`, 'g');
+
+/** The numbers of the lines that search a message, or compare it with several words. */
+function readsIn({ code, literals }: SourceFile): number[] {
+  const compared = [...code.matchAll(COMPARISON)].filter((match) =>
+    literals.some(({ at, text }) => at === match.index + match[0].length && text.includes(' ')),
+  );
+  const searched = READS.flatMap((pattern) => [...code.matchAll(pattern)]);
+  return [...new Set([...searched, ...compared].map(({ index }) => lineOf(code, index)))];
+}
+
+/** For each package, pieces of the lines that may read a message. */
+export type AllowedReads = Readonly<Record<string, readonly string[]>>;
+
+/** Finds each read of a message that no list allows, and each entry of a list that allows nothing. */
+export function messageReadFaults({ files }: Repository, lists: readonly AllowedReads[]): readonly Fault[] {
+  const rule = 'reads-a-message';
+  const allowed = lists.flatMap((list) =>
+    Object.entries(list).flatMap(([room, pieces]) => pieces.map((piece) => ({ room, piece }))),
+  );
+  const unused = new Set(allowed);
+  const faults: Fault[] = [];
+  for (const file of files.values()) {
+    if (file.role !== 'product' || file.room === null || file.room === 'simulator' || file.path === EDGE) continue;
+    for (const number of readsIn(file)) {
+      const line = file.text.split('\n')[number - 1]?.trim() ?? '';
+      const entry = allowed.find(({ room, piece }) => room === file.room && line.includes(piece));
+      if (entry !== undefined) unused.delete(entry);
+      else faults.push({ rule, where: `${file.path}:${number}`, what: `use a field or a code in place of: ${line}` });
+    }
+  }
+  const stale = [...unused].map(({ room, piece }) => ({ rule, where: room, what: `no line needs the entry ${piece}` }));
+  return [...faults, ...stale];
+}
