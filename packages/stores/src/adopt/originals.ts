@@ -85,7 +85,10 @@ async function copyOriginal(store: ForeignStore, isLive: boolean, to: string, co
   refuseLog(store, join(to, basename(store.original)));
 }
 
-/** A database moves as one file, and Idunn cannot apply the log of an encrypted one. */
+/**
+ * Refuses a database whose copy still has a log. A database moves as one file, and Idunn cannot apply the log of an
+ * encrypted one.
+ */
 export function refuseLog({ kind, original }: ForeignStore, copy: string): void {
   if (kind !== 'sqlite' || !SIDE_FILES.some((side) => existsSync(`${copy}${side}`))) return;
   throw new Error(`${original} is encrypted and has a log beside it; name its directory with --store ID=PATH`);

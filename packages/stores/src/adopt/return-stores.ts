@@ -11,7 +11,7 @@ import { syncDirectory } from '../sqlite-lease/claim-file.ts';
 import { type ForeignStore, refuseLog } from './originals.ts';
 
 export interface ReturnRequest {
-  /** Stays the same across retries. */
+  /** The id of this operation, which stays the same across retries. */
   readonly id: string;
   /** The state root. No program may be writing to it. */
   readonly root: string;

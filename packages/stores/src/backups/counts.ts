@@ -11,7 +11,7 @@ const NAMED_TABLES = 5;
 export interface BackupCounts {
   /** Files, directories and links, as a manifest counts them. */
   readonly entries: number;
-  /** Without the databases. */
+  /** The number of files, without the databases. */
   readonly files: number;
   readonly rows: RowCounts;
 }

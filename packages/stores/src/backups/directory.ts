@@ -10,24 +10,30 @@ const ENDING = '.tar.gz';
 const UPLOADED_ENDING = `_uploaded${ENDING}`;
 
 export interface BackupFile {
-  /** A directory if the backup is in parts. Its `bytes` then include those that it shares with others. */
+  /** The backup's path. A backup in parts is a directory, and its `bytes` include those that it shares with others. */
   readonly file: string;
   readonly bytes: number;
   readonly manifest: BackupManifest;
 }
 
 export interface BackupListing {
-  /** Newest first. */
+  /** The readable backups, newest first. */
   readonly backups: readonly BackupFile[];
   /** Files with the name of a backup and without a manifest. */
   readonly unreadable: readonly { readonly file: string; readonly because: string }[];
 }
 
-/** Names of one target sort by time. They have no colon, which tar and scp would read as a host. */
+/**
+ * The file name of a backup. Names of one target sort by time. They have no colon, which tar and scp would read as a
+ * host.
+ */
 export const fileNameOf = ({ target, takenAt, kind }: Pick<BackupManifest, 'target' | 'takenAt' | 'kind'>): string =>
   `${target}_${takenAt.replaceAll(':', '-')}_${kind}${ENDING}`;
 
-/** This is never a backup's own name, so an upload replaces no such backup, and is neither pruned nor sent off-site. */
+/**
+ * The file name of an uploaded backup. It differs from every name of `fileNameOf`, so an upload replaces none of those
+ * backups, and is neither pruned nor sent off-site.
+ */
 export const uploadedNameOf = ({ target, takenAt }: Pick<BackupManifest, 'target' | 'takenAt'>): string =>
   `${target}_${new Date(takenAt).toISOString().replaceAll(':', '-')}${UPLOADED_ENDING}`;
 
@@ -55,14 +61,14 @@ export async function listBackups(directory: string, target: string): Promise<Ba
   return { backups: backups.toSorted((a, b) => timeOf(b) - timeOf(a)), unreadable };
 }
 
-/** Throws unless the path is a backup with a manifest. */
+/** Describes the backup at a path. Throws unless the path is a backup with a manifest. */
 export async function backupAt(file: string): Promise<BackupFile> {
   const bytes = await bytesOf(file);
   const { readManifest } = await import('./read-archive.ts');
   return { file, bytes, manifest: await readManifest(file) };
 }
 
-/** Throws unless the path is a regular file, or the directory of a backup in parts. */
+/** The size of a backup. Throws unless the path is a regular file, or the directory of a backup in parts. */
 export async function bytesOf(file: string): Promise<number> {
   const status = await stat(file);
   if (status.isFile()) return status.size;
@@ -72,7 +78,9 @@ export async function bytesOf(file: string): Promise<number> {
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-/** The manifest of a backup in parts goes first, so that what a crash leaves is listed as unreadable. */
+/**
+ * Deletes a backup. Of one in parts it deletes the manifest first, so that what a crash leaves is listed as unreadable.
+ */
 export async function removeBackup(file: string): Promise<void> {
   if (!isDirectory(file)) return unlink(file);
   await unlink(join(file, MANIFEST));

@@ -22,11 +22,11 @@ export interface BackupDriverOptions
 }
 
 export interface BackupDriver extends RestorePort {
-  /** For other temporary copies of states, which get the same cleanup. */
+  /** The scratch directories. Other temporary copies of states use them too, and get the same cleanup. */
   readonly scratch: Scratch;
   /** Runs work on a state after the backups and restores of it that are under way. */
   inTurn<T>(stateRoot: string, work: () => Promise<T>): Promise<T>;
-  /** Queues behind other work on the state at once, even if the file's name is not known yet. */
+  /** Takes a backup. It queues behind other work on the state at once, even if the file's name is not known yet. */
   take(
     request: Omit<TakeRequest, 'file' | 'lacks'> & {
       readonly file: string | Promise<string>;
@@ -34,7 +34,7 @@ export interface BackupDriver extends RestorePort {
     },
     signal: AbortSignal,
   ): Promise<Outcome<BackupFile>>;
-  /** Does ahead of a backup with `shared` parts all that can be done while the program runs. */
+  /** Packs the shared parts ahead of a backup, while the program still runs. */
   prepare(request: PrepareRequest, signal: AbortSignal): Promise<Outcome<unknown>>;
   /** Checks a file as a restore would, and keeps nothing of it. */
   check(request: VerifyRequest, signal: AbortSignal): Promise<Outcome<BackupFile>>;
@@ -73,7 +73,7 @@ export function createBackupDriver({ scratch: root, timers, log, ...deps }: Back
     return turn;
   }
 
-  // Under its own name, the turn waits for no backup.
+  // The turn is named after the request and not the state, so it waits for no backup.
   const withUnpacked: BackupDriver['withUnpacked'] = (request, outer, work) =>
     inTurn(request.id, async () => {
       const signal = orClosed(outer);

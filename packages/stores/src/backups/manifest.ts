@@ -10,7 +10,7 @@ export const STATE = 'state';
 export const MANIFEST_LIMIT_BYTES = 262_144;
 
 const name = z.string().min(1).max(1_024);
-/** A restore writes it into a record, whose names are shorter. */
+/** A commit has a lower limit than other names here, because a restore writes it into a record. */
 const commit = z.string().min(1).max(512);
 const storePath = name.refine(isInside);
 
@@ -63,7 +63,10 @@ export const manifestSchema = z.object({
   warnings: z.exactOptional(z.array(z.string())),
   /** Set if the backup holds the files of a running database server, which may be inconsistent. */
   unverified: z.exactOptional(z.literal(true)),
-  /** Rows by `STORE/TABLE`, counted in the snapshot that was copied. Absent in older backups, and tables may be. */
+  /**
+   * The row counts by `STORE/TABLE`, from the snapshot that was copied. Older backups have none, and single tables may
+   * be missing.
+   */
   rows: z.exactOptional(z.record(z.string(), z.number())),
   project: z.exactOptional(projectSchema),
   entries: z.int().nonnegative(),
@@ -133,16 +136,16 @@ export interface ArchiveEntry {
 
 /** The metadata that a restore reproduces. The digest does not cover it, but gzip's checksum does. */
 export interface EntryDetails {
-  /** To the millisecond. */
+  /** The time of the last change, to the millisecond. */
   readonly mtime: Date;
-  /** With the setgid and sticky bits of a directory. */
+  /** The permissions, with the setgid and sticky bits of a directory. */
   readonly mode: number;
   /** The file had holes, which the archive holds as zeros. */
   readonly isSparse: boolean;
   /** The owner as its container has it. Both are 0 if the state has only one. */
   readonly uid: number;
   readonly gid: number;
-  /** As it was read, for a restore that keeps more than the fields above. */
+  /** The tar header as it was read, for a restore that keeps more than the fields above. */
   readonly header?: Header;
 }
 
@@ -155,7 +158,7 @@ export class ContentDigest {
   entries = 0;
   contentBytes = 0;
 
-  /** The bytes of a file follow through `take`. */
+  /** Adds an entry to the digest. The bytes of a file follow through `take`. */
   begin({ path, type, mode, size, linkname }: ArchiveEntry): void {
     this.#hash.update(`${canonicalJson({ path, type, mode, size, linkname })}\n`);
     this.entries += 1;

@@ -48,7 +48,9 @@ function ownHosts({ environment, links = [] }: Settings): string[] {
   });
 }
 
-/** `undefined` if the value names one of the program's own stores. */
+/**
+ * A variable's text, with `?` for each slot. Returns `undefined` if the value names one of the program's own stores.
+ */
 function textOf(value: LaunchValue, hosts: readonly string[]): string | undefined {
   if (slotsOf(value).some((slot) => slot.startsWith('state-') || hosts.includes(slot))) return undefined;
   return partsOf(value)

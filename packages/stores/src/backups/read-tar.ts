@@ -26,9 +26,9 @@ import { PART_SCHEMA } from './parts/layout.ts';
 export interface ArchiveSink<Manifest = BackupManifest> {
   /** Called before any entry. False ends the reading. */
   begin(manifest: Manifest): boolean;
-  /** It takes hard links and named pipes. For any other sink, an archive with one is damaged. */
+  /** Whether the sink takes hard links and named pipes. For any other sink, an archive with one is damaged. */
   readonly isExact?: boolean | undefined;
-  /** Must consume all chunks. An entry's parent directory always comes first. */
+  /** Receives one entry, and must consume all its chunks. An entry's parent directory always comes first. */
   entry(entry: ArchiveEntry, details: EntryDetails, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -98,7 +98,7 @@ function entryOf({ name, type, mode, size, linkname }: Header): ArchiveEntry {
   return { path, type, mode: mode & 0o777, size: type === 'file' ? size : 0, linkname: aim };
 }
 
-/** The tar library does not apply the time of an extended header. */
+/** Reads an entry's metadata from its header. The tar library does not apply the time of an extended header. */
 function detailsOf(header: Header): EntryDetails {
   const { mtime, mode, type, pax, uid, gid } = header;
   const extended = (pax ?? {}) as { readonly mtime?: string; readonly comment?: string };

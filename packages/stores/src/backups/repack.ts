@@ -21,13 +21,13 @@ export interface UploadFacts extends Pick<BackupManifest, 'fleet' | 'target' | '
 
 export interface RepackOrders {
   readonly from: string;
-  /** An empty file. */
+  /** The empty file into which the new backup is written. */
   readonly file: string;
   /** Set if `from` is not trusted. The new file then belongs to this service. */
   readonly upload?: UploadFacts;
 }
 
-/** Reads `from` twice, because the manifest with the digest comes first. */
+/** Writes a backup anew as one file. It reads `from` twice, because the manifest with the digest comes first. */
 export async function repack(orders: RepackOrders): Promise<Outcome<BackupManifest>> {
   const { from, file, upload } = orders;
   const manifest = await newManifest(orders).catch((error: unknown) => {

@@ -137,7 +137,7 @@ const claimOf = ({ plan, epoch }: ReplaceRequest): OwnerClaim => ({
 
 const unfinished = (why: Refusal): Outcome<never> => refused({ ...why, code: 'restore-unfinished' });
 
-/** A swap whose answer was lost may have committed (I10). */
+/** Whether the database may have been swapped already. A swap whose answer was lost may have committed (I10). */
 async function mayBeSwapped(database: ServerRestore | null): Promise<boolean> {
   const swapped = (await database?.isSwapped()) ?? ok(false);
   return !swapped.ok || swapped.value;
@@ -150,7 +150,7 @@ const keepsFiles = async (request: ReplaceRequest, oldFile: string): Promise<boo
   replacedPartOf(request.plan, request).stores.length > 0 &&
   !(await backupAt(takenAs(oldFile)).then(isComplete, () => false));
 
-/** Deterministic, so that a retried restore makes only one backup of the old state. */
+/** Describes the backup of the old state. The result is deterministic, so that a retried restore makes only one. */
 export const aboutOld = ({ id, plan, actor, askedAtMs, replaced }: ReplaceRequest) =>
   ({
     fleet: plan.fleet,

@@ -31,7 +31,7 @@ export type QuickUnpack = (to: string) => Promise<Outcome<unknown> | null>;
 interface Staged {
   readonly plan: Plan;
   readonly digest: string;
-  /** A bare dump has none. */
+  /** The backup's manifest. A bare dump has none. */
   readonly manifest?: BackupManifest;
 }
 
@@ -46,7 +46,7 @@ export const databaseRestoreOf = (
  */
 export class RestoreStaging {
   readonly #deps: StagingDeps;
-  /** By restore id. */
+  /** The backups that are ready, by the id of their restore. */
   readonly #waiting = new Map<string, Staged>();
 
   constructor(deps: StagingDeps) {
@@ -171,7 +171,7 @@ export class RestoreStaging {
     return null;
   }
 
-  /** The root comes first, because it refuses quickly. */
+  /** Loads the backup into each store. The root comes first, because it refuses quickly. */
   async #load(
     request: RestoreRequest,
     { plan, manifest }: Staged,

@@ -11,7 +11,10 @@ export function stateOf({ state, target }: Plan): StateContract {
 /** The name of a server's dump in a backup. No store may have such a name. */
 export const dumpNameOf = (kind: ServerKind): string => `${OWN_FILES}${kind}.dump`;
 
-/** Not `nothing-to-back-up`, which a schedule passes over: the database may also have been lost. */
+/**
+ * The refusal for a missing database. Its code is not `nothing-to-back-up`, which a schedule ignores, because the
+ * database may have been lost.
+ */
 export function noDatabase(target: string): Outcome<never> {
   const remedy = `If ${target} has never run, there is nothing to back up yet. Otherwise see idunn status ${target}.`;
   return refused(refusal('backup-failed', `${target} has no database on its server.`, { remedy }));

@@ -60,7 +60,7 @@ export async function unpack(
     const damage = oddStore(to, state) ?? damageIn(to, known, warnings);
     if (damage !== null) throw new Error(damage);
     for (const [path, { mode, mtime, ...owner }] of directories.toReversed()) {
-      // Root's too: a store whose top is in the range is not searched for owners outside it.
+      // Shift root's directories too: a store whose top is in the range is not searched for owners outside it.
       if (found.hasOwners) rest(join(to, path), owner);
       // The owner needs write access to a store and its parent directories, or the store could not be moved.
       const isOnTheWay = state.stores.some((store) => `${store.path}/`.startsWith(`${path}/`));
@@ -74,7 +74,10 @@ export async function unpack(
   }
 }
 
-/** The next start moves such an owner into the range that the service has here. */
+/**
+ * Gives an entry its owner within the resting range of ids. The next start moves such an owner into the range that the
+ * service has here.
+ */
 function rest(path: string, { uid, gid }: Pick<EntryDetails, 'uid' | 'gid'>): void {
   if (process.geteuid?.() === 0) lchownSync(path, RESTING + uid, RESTING + gid);
 }

@@ -3,7 +3,10 @@ import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import type { Metadata } from '../exact/metadata.ts';
 import { type ArchiveEntry, STATE } from './manifest.ts';
 
-/** The rest of a project's data is Idunn's own, which root reads and writes by name. */
+/**
+ * The paths of a project's data that belong to its containers. The rest is Idunn's own, which root reads and writes by
+ * name.
+ */
 const OF_CONTAINERS = new RegExp(`^${PROJECT_STORE.path}/(?:volumes/[^/]+|files|beside|conflicts|plain)/`);
 const HARMLESS_ATTRIBUTE = /^(?:user\.|system\.posix_acl_)/;
 const SET_ID_BITS = 0o6000;

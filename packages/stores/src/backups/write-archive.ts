@@ -24,7 +24,7 @@ type Facts = { readonly schema: string; readonly takenAt: string };
 export interface ArchiveSource {
   readonly entry: ArchiveEntry;
   readonly details: EntryDetails;
-  /** Readable until the next source is asked for. */
+  /** The path of the content. It can be read until the next source is requested. */
   readonly file: string | null;
   /** Further records of its extended header. */
   readonly pax?: Readonly<Record<string, string>>;
@@ -34,7 +34,7 @@ export interface ArchiveSource {
 export const writeArchive = (copy: string, to: string, facts: Facts): Promise<void> =>
   writeSources(() => sourcesIn(copy), to, facts);
 
-/** `sources` is read twice, because the manifest with the digest comes first. */
+/** Packs the sources into an archive. `sources` is read twice, because the manifest with the digest comes first. */
 export async function writeSources(sources: () => Iterable<ArchiveSource>, to: string, facts: Facts): Promise<void> {
   const content = new ContentDigest();
   let holeBytes = 0;
@@ -81,7 +81,10 @@ async function feed(add: AddEntry, sources: Iterable<ArchiveSource>): Promise<vo
   }
 }
 
-/** The tar library writes a time as whole seconds in 31 bits. Any other goes into an extended header. */
+/**
+ * Builds an entry's tar header. The tar library writes a time as whole seconds in 31 bits. Any other goes into an
+ * extended header.
+ */
 function headerOf({ mtime, mode, isSparse: hasHoles, uid, gid }: EntryDetails, more: ArchiveSource['pax']) {
   const seconds = mtime.getTime() / 1_000;
   const fits = seconds >= 0 && seconds < 2 ** 31;
@@ -108,7 +111,10 @@ async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
   yield Buffer.concat(piece);
 }
 
-/** Root may pack what a workload's user has copied, so everything is pinned and no link is followed. */
+/**
+ * Yields the entries of a copy. Root may pack what a workload's user has copied, so everything is pinned and no link is
+ * followed.
+ */
 function* sourcesIn(copy: string): Generator<ArchiveSource> {
   using top = pinDirectory(copy, '.');
   if (top === null) throw new Error(`${copy} has gone`);

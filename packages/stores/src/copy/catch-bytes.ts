@@ -22,7 +22,9 @@ const QUIET_MS = 20;
 /** After this many failed attempts, try copying the open transaction together with its journal. */
 const CATCHES_BEFORE_QUIET = 50;
 
-/** Includes the header's change counter, which each transaction increments in rollback mode. */
+/**
+ * A file's stamp together with the change counter of its header, which each transaction increments in rollback mode.
+ */
 export const versionOf = (file: SourceFile): string => `${stampOf(file)} ${bytesAt(file, 4, 24)?.toString('hex')}`;
 
 /**
@@ -113,7 +115,7 @@ function take(from: SourceFile, to: string): () => void {
   return () => {};
 }
 
-/** Differs after any change of the file. */
+/** A text that differs after any change of the file. */
 export function stampOf(file: SourceFile): string {
   const status = lstatSync(file.name, { bigint: true, throwIfNoEntry: false });
   return status === undefined ? 'missing' : [status.ino, status.size, status.mtimeNs, status.ctimeNs].join(':');

@@ -6,7 +6,9 @@ import { LOG_HEAD_BYTES } from './catch-bytes.ts';
 
 /** See ioctl_ficlonerange(2). Node's own clone closes the source, which would release SQLite's locks on it. */
 const FICLONERANGE = 0x4020_940dn;
-/** A multiple of every block size. A smaller file is copied at once anyway. */
+/**
+ * How much of a file is cloned as a test. It is a multiple of every block size. A smaller file is quick to copy anyway.
+ */
 const SAMPLE_BYTES = 65_536n;
 const WHOLE_FILE = 0n;
 

@@ -46,7 +46,7 @@ async function capture(from: SourceFile, to: string, encrypted: boolean): Promis
   return 'bytes';
 }
 
-/** Returns false if the program holds an exclusive lock. */
+/** Copies a database in a read transaction. Returns false if the program holds an exclusive lock. */
 async function backUp(from: SourceFile, to: string): Promise<boolean> {
   const mayClone = sharesBlocks(from, to);
   const database = openAnySchema(from.name, PATIENCE_FOR_READING_MS);

@@ -7,8 +7,9 @@ import { copySparse, isSparse } from './sparse.ts';
 const ATTEMPTS = 3;
 
 /**
- * `changing`: the file changed during every attempt, and the last copy is kept (for an append-only log, a prefix).
- * `database`: nothing is copied. An encrypted database is recognizable only while its program has it open.
+ * Copies a file until it stays unchanged during one copy. `changing`: the file changed during every attempt, and the
+ * last copy is kept (for an append-only log, a prefix). `database`: nothing is copied. An encrypted database is
+ * recognizable only while its program has it open.
  */
 export function copySettled(file: SourceFile, target: string): 'settled' | 'changing' | 'database' {
   for (let attempt = 1; !isDatabase(file); attempt++) {
@@ -23,7 +24,7 @@ export function copySettled(file: SourceFile, target: string): 'settled' | 'chan
   return 'database';
 }
 
-/** Does nothing if the file has gone. */
+/** Copies a file's bytes. Does nothing if the file has gone. */
 export function copyBytes(file: SourceFile, target: string): void {
   using pinned = pinSource(file);
   if (pinned === null) return;

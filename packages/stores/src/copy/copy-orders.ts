@@ -20,7 +20,7 @@ export interface CopyOrders {
   readonly only?: NameListing;
   /** Copy nothing, and only check the databases in `from`, which must not be in use. */
   readonly checksOnly?: boolean;
-  /** That check also counts the rows. */
+  /** With `checksOnly`, also count the rows. */
   readonly countsRows?: boolean;
   /** Idunn keeps its lease row in the declared databases, so none of them can be encrypted. */
   readonly carriesLease?: boolean;
@@ -63,11 +63,11 @@ export type CopyAnswer =
       readonly warnings?: readonly string[];
       readonly servers?: readonly string[];
       readonly rows?: RowCounts;
-      /** These two are present only for a rehearsal. */
+      /** `overlays` and `leftOut` are present only for a rehearsal. */
       readonly overlays?: readonly Overlay[];
       readonly leftOut?: readonly string[];
     }
-  /** Measured before anything was written. */
+  /** The copier measured the size before it wrote anything. */
   | { readonly kind: 'too-large'; readonly bytes: number }
   | { readonly kind: 'no-space'; readonly bytes: number; readonly freeBytes: number }
   /** `denied`: the copier's user may not read all of the state. */

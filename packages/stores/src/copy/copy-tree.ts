@@ -122,8 +122,8 @@ function isSqlites(file: SourceFile): boolean {
 }
 
 /**
- * Declared databases are checked with the whole state. Any other database may be a user's upload, so it never fails the
- * copy.
+ * Copies a database that lies in a file store. Declared databases are checked with the whole state. Any other database
+ * may be a user's upload, so it never fails the copy.
  */
 async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string, isDeclared: boolean): Promise<void> {
   const { orders, report } = tree;

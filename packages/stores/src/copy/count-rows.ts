@@ -5,7 +5,7 @@ import { isEncrypted, pinDirectory } from '@idunn/kernel/state-files';
 import { openAnySchema } from './copy-database.ts';
 import type { RowCounts } from './copy-orders.ts';
 
-/** A virtual table has no root page, and keeps its rows in ordinary ones. */
+/** Lists the tables to count. A virtual table has no root page, and keeps its rows in ordinary ones. */
 const TABLES = `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0
   AND name NOT GLOB 'sqlite_*' AND name NOT IN ('idunn_lease', 'idunn_nonce')`;
 

@@ -14,7 +14,10 @@ export function bounded(findings: readonly string[]): readonly string[] {
 export const emptiedSince = (before: RowCounts = {}, after: RowCounts = {}): readonly string[] =>
   Object.entries(before).flatMap(([table, rows]) => (rows > 0 && after[table] === 0 ? [table] : []));
 
-/** A migration may mean to empty a table. Often it does not, as when rebuilding a parent table deletes its children. */
+/**
+ * Warns of the tables that a migration has emptied. That is often an accident, as when rebuilding a parent table
+ * deletes its children.
+ */
 export function warnOfEmptied(tables: readonly string[]): readonly string[] {
   const text =
     `The migration deletes every row of ${bounded(tables).join(', ')}. ` +

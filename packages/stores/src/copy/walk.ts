@@ -16,7 +16,7 @@ export const onlyIn = (store: string, listing: NameListing = []): ReadonlyMap<st
 export interface WalkedEntry {
   /** A path through the pinned directory, valid until the walk continues. */
   readonly name: string;
-  /** Relative to the top. */
+  /** The entry's path, relative to the top of the walk. */
   readonly path: string;
   readonly status: Stats;
 }

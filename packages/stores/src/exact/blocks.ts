@@ -4,7 +4,7 @@ import { isSparse } from '../copy/sparse.ts';
 import { systemCalls } from './system-calls.ts';
 
 const BLOCK_BYTES = 4_096;
-/** Small enough for both buffers to stay in the processor's cache. */
+/** How much is compared at once. It is small enough for both buffers to stay in the processor's cache. */
 const CHUNK_BYTES = 262_144;
 /** See ioctl_ficlonerange(2), lseek(2) and fallocate(2). */
 const [FICLONERANGE, SEEK_DATA, SEEK_HOLE, PUNCH_HOLE] = [0x4020_940dn, 3, 4, 3];

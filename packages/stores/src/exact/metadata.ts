@@ -7,15 +7,15 @@ import { systemCalls, withZero } from './system-calls.ts';
 const ATTRIBUTE_BYTES = 65_536;
 const scratch = Buffer.allocUnsafe(ATTRIBUTE_BYTES);
 
-/** Values in base64, by raw name. Access lists and file capabilities are among them. */
+/** A file's extended attributes: values in base64, by raw name. Access lists and file capabilities are among them. */
 export type Attributes = ReadonlyMap<string, string>;
 
 export interface Metadata {
   readonly uid: number;
   readonly gid: number;
-  /** With the setuid, setgid and sticky bits. */
+  /** The permissions, with the setuid, setgid and sticky bits. */
   readonly mode: number;
-  /** Whole milliseconds. */
+  /** The time of the last change, in whole milliseconds. */
   readonly mtimeMs: number;
   readonly attributes: Attributes;
 }
@@ -42,8 +42,9 @@ function attributesOf(path: Buffer): Attributes {
 }
 
 /**
- * Changes only what differs, so that an entry which is right keeps its ctime. Returns false if the file system refused
- * an extended attribute. Nobody else may be able to change the entry meanwhile.
+ * Gives an entry the wanted metadata. Changes only what differs, so that an entry which is right keeps its ctime.
+ * Returns false if the file system refused an extended attribute. Nobody else may be able to change the entry
+ * meanwhile.
  */
 export function applyMetadata(path: Buffer, wanted: Metadata): boolean {
   const status = lstatSync(path);

@@ -23,21 +23,26 @@ export const SYNCED_SINGLY = 200;
 export interface MirrorEntry {
   /** The stamp of the original when it was copied. */
   original: string;
-  /** Any later write gives the original another stamp. Otherwise only its bytes tell whether it has changed. */
+  /** Whether any later write gives the original another stamp. If not, only its bytes tell whether it has changed. */
   isSettled: boolean;
   /** The stamp of the copy, which tells whether a program has run on it since. */
   copy: string;
-  /** Only for a directory. */
+  /** The entries of a directory. */
   children?: Map<RawPath, MirrorEntry>;
 }
 
 export interface MirrorIndex {
   readonly top: MirrorEntry;
-  /** Otherwise a power cut may take bytes of the copy, so the index counts only until the next boot. */
+  /**
+   * Whether the copy was synced. If not, a power cut may lose some of it, so the index counts only until the next boot.
+   */
   readonly isDurable: boolean;
 }
 
-/** No program can set a ctime, and every change of content or metadata moves it. */
+/**
+ * A text that shows whether an entry has changed. No program can set a ctime, and every change of content or metadata
+ * moves it.
+ */
 export const stampOf = ({ ino, ctimeMs, size }: Stats): string => `${ino} ${ctimeMs} ${size}`;
 
 function scopeOf(copy: string, isDurable: boolean): string {
@@ -46,7 +51,9 @@ function scopeOf(copy: string, isDurable: boolean): string {
   return `${SCHEMA} ${ino} ${birthtimeMs} ${boot}`;
 }
 
-/** `undefined` if the index is missing, unreadable, or of another directory than `copy`. */
+/**
+ * Reads a mirror's index. Returns `undefined` if the index is missing, unreadable, or of another directory than `copy`.
+ */
 export function readIndex(file: string, copy: string): MirrorIndex | undefined {
   try {
     const index = deserialize(readFileSync(file)) as MirrorIndex & { readonly scope: string };
@@ -56,7 +63,9 @@ export function readIndex(file: string, copy: string): MirrorIndex | undefined {
   }
 }
 
-/** Call it before the copy changes. After a crash there is then no index, and every file is compared. */
+/**
+ * Deletes the index. Call it before the copy changes. After a crash there is then no index, and every file is compared.
+ */
 export async function dropIndex(file: string): Promise<void> {
   rmSync(file, { force: true });
   await syncToDisk(dirname(file));
@@ -70,7 +79,7 @@ export function distrust(top: MirrorEntry, path: RawPath): void {
   entry.isSettled = false;
 }
 
-/** An index that a power cut has cut short cannot be read, so it needs no sync itself. */
+/** Writes the index without a sync. One that a power cut has truncated cannot be read, and so does no harm. */
 export function writeIndex(file: string, copy: string, { top, isDurable }: MirrorIndex): void {
   writeFileSync(`${file}.draft`, serialize({ scope: scopeOf(copy, isDurable), top, isDurable }), { mode: 0o600 });
   renameSync(`${file}.draft`, file);

@@ -33,7 +33,7 @@ const FLAWS_LIMIT = 20;
 export interface PassOrders extends BlockWatch {
   readonly from: string;
   readonly to: string;
-  /** By the wall clock, and before `mapped` was read. */
+  /** When the pass began, by the wall clock. That is before `mapped` was read. */
   readonly beganMs: number;
   /** The inodes that a process can write through memory, which moves no time. */
   readonly mapped: ReadonlySet<number>;
@@ -49,7 +49,7 @@ export interface PassOrders extends BlockWatch {
 
 export interface PassResult {
   readonly top: MirrorEntry;
-  /** With 0, the copy is what the original was at the beginning of this pass. */
+  /** The number of changes. With 0, the copy is what the original was at the beginning of this pass. */
   readonly changes: number;
   readonly entries: number;
   readonly bytes: number;
@@ -57,7 +57,7 @@ export interface PassResult {
   readonly flaws: readonly string[];
 }
 
-/** `known` is the result of the last pass, and is used up. Changes the working directory. */
+/** Runs one pass. `known` is the result of the last pass, and is used up. Changes the working directory. */
 export async function mirror(orders: PassOrders, known: MirrorEntry | undefined): Promise<PassResult> {
   using top = pinSync(orders.from);
   if (top?.status.isDirectory() !== true) throw new Error(`${orders.from} is not a directory`);
@@ -85,7 +85,7 @@ class Pass {
     this.#to = rawPath(orders.to);
   }
 
-  /** `path` is empty for the top, and otherwise begins with a slash. */
+  /** Mirrors a directory. `path` is empty for the top, and otherwise begins with a slash. */
   async directory(source: SyncPinned, path: RawPath, last: MirrorEntry | undefined): Promise<MirrorEntry> {
     const [copy, changesBefore] = [bytesOf(this.#to + path), this.changes];
     const isTrusted = last?.children !== undefined && !this.#orders.checksCopy;
@@ -93,7 +93,7 @@ class Pass {
       await this.#remove(copy);
       mkdirSync(copy, { mode: 0o700 });
     }
-    // In order, so that a file with several names has the same first one in each pass.
+    // The names are sorted, so that a file with several names has the same first one in each pass.
     const names = sortedNames(source.path);
     const children = last?.children ?? new Map<RawPath, MirrorEntry>();
     const wanted = new Set(names);
@@ -140,7 +140,7 @@ class Pass {
     }
   }
 
-  /** A socket means nothing without its program, which makes a new one. */
+  /** Whether an entry is copied. A socket is left out without a note, because its program makes a new one. */
   #isCopied(path: RawPath, status: Stats): boolean {
     if (path.length > PATH_LIMIT_BYTES) this.#note(`${path.slice(0, 200)}…`, `${MARKS.leftOut}: its path is too long`);
     else if (status.isBlockDevice() || status.isCharacterDevice()) this.#note(path, `${MARKS.leftOut}: it is a device`);
@@ -156,7 +156,10 @@ class Pass {
     return present !== undefined && stampOf(present) === last.copy;
   }
 
-  /** `null` if the entry has gone, or has become something else meanwhile. */
+  /**
+   * Mirrors an entry that is no directory. Returns `null` if the entry has gone, or has become something else
+   * meanwhile.
+   */
   async #leaf(name: RawPath, path: RawPath, status: Stats, last: MirrorEntry | undefined): Promise<MirrorEntry | null> {
     const [copy, key] = [bytesOf(this.#to + path), `${status.dev} ${stampOf(status)}`];
     const hasLinks = status.isFile() && status.nlink > 1;

@@ -3,12 +3,12 @@ import { isUtf8 } from 'node:buffer';
 /** A name or path with one character for each byte, because a file's name need not be UTF-8. */
 export type RawPath = string;
 
-/** Leaves room for the directory in front of it, within Linux's 4,096 bytes for a path. */
+/** The longest path that is copied. It leaves room for the directory in front of it, within Linux's 4,096 bytes. */
 export const PATH_LIMIT_BYTES = 3_500;
 
 export const bytesOf = (path: RawPath): Buffer => Buffer.from(path, 'latin1');
 export const rawPath = (text: string): RawPath => Buffer.from(text).toString('latin1');
-/** For messages only. */
+/** Turns a raw path into text, for messages only. */
 export const readable = (path: RawPath): string => bytesOf(path).toString();
 
 /** In an archive, a name that is not UTF-8, or that begins with this sign, is the sign and its bytes in hex. */
@@ -25,7 +25,7 @@ export const decodeName = (text: string): RawPath =>
 
 export const encodePath = (path: RawPath): string => path.split('/').map(encodeName).join('/');
 
-/** Throws if a name would lead anywhere but into its directory. */
+/** Decodes a path of an archive. Throws if a name would lead anywhere but into its directory. */
 export function decodePath(text: string): RawPath {
   const names = text.split('/').map(decodeName);
   if (names.some((name) => ['', '.', '..'].includes(name) || name.includes('/') || name.includes('\0')))

@@ -28,7 +28,7 @@ import { CHECK_ONLY, exactSources } from './pack.ts';
 import { type ExactEntry, walkTree } from './walk.ts';
 
 export interface ExactPartsOrders {
-  /** Has the layout of a state root. Nothing may change it meanwhile. */
+  /** The directory to pack, which has the layout of a state root. Nothing may change it meanwhile. */
   readonly root: string;
   /** The backup's directory. Its manifest is replaced last. */
   readonly file: string;
@@ -58,7 +58,7 @@ const stampOf = (status: Stats): Stamp => [
   status.ctimeMs,
 ];
 
-/** Safe to repeat after a crash. */
+/** Packs the data as a backup in parts. It is safe to repeat after a crash. */
 export async function packExactParts(orders: ExactPartsOrders): Promise<BackupManifest> {
   const { root, file, facts, shared } = orders;
   for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
@@ -99,7 +99,10 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
 
 const bytesOf = (stamps: readonly Stamp[]): number => stamps.reduce((sum, [, size]) => sum + size, 0);
 
-/** A part holds only files with one name, and the directories above them. */
+/**
+ * Finds out which files the shared parts hold, and which are fresh. A part holds only files with one name, and the
+ * directories above them.
+ */
 async function survey(root: string, parts: readonly SharedPart[]): Promise<{ uses: Use[]; fresh: ScannedEntry[] }> {
   const uses = parts.map((part): Use => ({ part, stamps: part.entries.map(([, stamp]) => stamp), used: [] }));
   const known = new Map<string, { readonly use: Use; readonly entry: IndexEntry }>();
@@ -169,7 +172,7 @@ async function writePart(
   return readTar<PartManifest>(file, partManifestSchema, CHECK_ONLY);
 }
 
-/** It covers the owner and the extended attributes too, which a stamp lacks. */
+/** The digest of a file's content, and of its owner and extended attributes, which a stamp lacks. */
 async function digestOf({ file, status }: ExactEntry): Promise<string> {
   const { uid, gid, attributes } = metadataOf(file, status);
   const hash = createHash('sha256').update(JSON.stringify([uid, gid, [...attributes]]));

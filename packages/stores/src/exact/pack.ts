@@ -20,7 +20,7 @@ export async function packExact(root: string, file: string, facts: BackupFacts):
   return readArchive(file, CHECK_ONLY);
 }
 
-/** `null` for a socket or a device, which no backup holds. */
+/** An entry's type in an archive. It is `null` for a socket or a device, which no backup holds. */
 export function typeOf(status: Stats): ArchiveEntry['type'] | null {
   if (status.isFile()) return 'file';
   if (status.isDirectory()) return 'directory';
@@ -28,7 +28,10 @@ export function typeOf(status: Stats): ArchiveEntry['type'] | null {
   return status.isFIFO() ? 'fifo' : null;
 }
 
-/** `takes` gets each path as the archive has it. It must take the directories above whatever it takes. */
+/**
+ * Yields the entries to pack. `takes` gets each path as the archive has it. It must take the directories above whatever
+ * it takes.
+ */
 export function* exactSources(root: string, takes: (path: string) => boolean = () => true): Generator<ArchiveSource> {
   const firstNames = new Map<string, string>();
   for (const { path: raw, file, status } of walkTree(root, PROJECT_STORE.path)) {

@@ -25,7 +25,7 @@ interface SystemCalls {
 
 let loaded: SystemCalls | null | undefined;
 
-/** `null` in a runtime without `node:ffi`. Each call fails with -1. */
+/** Loads the system calls, or returns `null` in a runtime without `node:ffi`. Each call returns -1 if it fails. */
 export function systemCalls(): SystemCalls | null {
   if (loaded === undefined) loaded = openLibc(CALLS) as SystemCalls | null;
   return loaded;

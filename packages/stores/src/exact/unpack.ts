@@ -35,7 +35,7 @@ export async function unpackExact(
   const finish = (path: string, metadata: Metadata): void => {
     if (!applyMetadata(placeOf(path), metadata)) found.warnings = [ATTRIBUTES_LOST];
   };
-  /** Only a file that this backup has made, reached through its own directories. */
+  /** The file that a hard link names. It must be one that this backup has made, reached through its own directories. */
   const firstNameOf = ({ path, linkname }: ArchiveEntry): Buffer => {
     const first = linkname?.startsWith(`${STATE}/`) === true ? linkname.slice(STATE.length + 1) : '';
     if (directories.has(dirname(first)) && lstatSync(placeOf(first)).isFile()) return placeOf(first);

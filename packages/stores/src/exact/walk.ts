@@ -4,9 +4,9 @@ import { ENTRIES_LIMIT } from '../copy/walk.ts';
 import { bytesOf, PATH_LIMIT_BYTES, type RawPath, rawPath } from './names.ts';
 
 export interface ExactEntry {
-  /** Relative to the directory of the walk. */
+  /** The entry's path, relative to the directory of the walk. */
   readonly path: RawPath;
-  /** Leads to the entry until the walk continues. */
+  /** A path that leads to the entry until the walk continues. */
   readonly file: Buffer;
   readonly status: Stats;
 }
@@ -27,7 +27,7 @@ export function* walkTree(directory: string, name: string): Generator<ExactEntry
   yield* visit(Buffer.from(`${directory}/${name}`), rawPath(name));
 }
 
-/** None if the directory has been removed. */
+/** The sorted names in a directory, or none if it has been removed. */
 export function sortedNames(directory: string): readonly RawPath[] {
   try {
     return readdirSync(directory, 'latin1').toSorted();

@@ -24,7 +24,7 @@ export interface MysqlDatabase extends Pick<MysqlOptions, 'fleet' | 'clock'> {
   readonly name: string;
   readonly storeId: string;
   readonly admin: MysqlAddress;
-  /** The administrator's. */
+  /** The administrator's session. */
   readonly session: Session;
   readonly timers: Timers;
   passwordOf(use: string): string;
@@ -49,7 +49,7 @@ export class MysqlAccess {
     );
   }
 
-  /** For short statements. The session is shared, and connects on first use. */
+  /** Runs short statements. The session is shared, and connects on first use. */
   async use<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     const { secret } = storeOf(state);
     const admin = await this.#urls.read(secret);
@@ -58,12 +58,12 @@ export class MysqlAccess {
     return done;
   }
 
-  /** For work that changes both the server and the state root, or a login. */
+  /** Runs work in turn with other such work. Use it to change both the server and the state root, or a login. */
   inTurn<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     return this.#turns.take(state.root, () => this.use(state, work));
   }
 
-  /** For work that may take long, in a session of its own. */
+  /** Runs work that may take long, in a session of its own. */
   apart<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     return this.use(state, (db) => withSession(db.admin, (session) => work({ ...db, session })));
   }

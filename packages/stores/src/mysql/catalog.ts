@@ -66,7 +66,7 @@ export async function readMysqlCatalog({ session, name: database }: MysqlDatabas
   };
 }
 
-/** MariaDB prints the lack of a default as a word. */
+/** A column's default. MariaDB prints the lack of one as the word NULL. */
 const defaultOf = ({ value }: Found): string | null => (value === 'NULL' ? null : value);
 
 const namesOf = ({ name, kind, list }: Found) => ({ name, kind, columns: list?.split(',') ?? [] });

@@ -6,11 +6,11 @@ import type { ClosableSession } from '../server/session.ts';
 import { type RawRow, streamRows } from './raw-rows.ts';
 import { type MysqlAddress, placeOf, tlsModeOf } from './url.ts';
 
-/** Long enough for a hosted server that has to wake up. */
+/** The time limit for connecting. It is long enough for a hosted server that has to wake up. */
 const CONNECT_LIMIT_MS = 10_000;
 /** How long a statement waits for a table that another session uses. */
 const LOCK_WAIT_SECONDS = 30;
-/** MySQL would otherwise report the sizes of tables as they were up to a day ago. */
+/** The settings of each session. Without them, MySQL would report the sizes of tables as they were up to a day ago. */
 const SETTINGS = `SET NAMES utf8mb4, autocommit = 1, sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',
   lock_wait_timeout = ${LOCK_WAIT_SECONDS} /*!80003 , information_schema_stats_expiry = 0 */`;
 /** The errors of a rejected login, a missing privilege and a server that is read-only. A retry does not help. */
@@ -23,7 +23,7 @@ export const quote = (name: string): string => `\`${name.replaceAll('`', '``')}\
 
 /** A failed connection or statement. It holds no statement, since that may have a password. */
 export class MysqlError extends Error {
-  /** The server's number for it; `null` if the server did not answer. */
+  /** The server's error number; `null` if the server did not answer. */
   readonly errno: number | null;
 
   constructor(error: unknown) {
@@ -72,7 +72,10 @@ export async function withSession<T>(
   }
 }
 
-/** A text is one statement. One without rows answers a single row with `affectedRows`. Throws `MysqlError`. */
+/**
+ * Opens a session in which each query is one statement. A statement without rows answers a single row with
+ * `affectedRows`. Throws `MysqlError`.
+ */
 export async function openSession(address: MysqlAddress, options: ConnectOptions = {}): Promise<MysqlSession> {
   const { answerLimitMs, sendsBytes, signal } = options;
   const { client, stream } = await logIn(address, tlsModeOf(address))

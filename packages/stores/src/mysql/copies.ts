@@ -22,7 +22,7 @@ import { type MysqlSettings, startTemporary } from './temporary-server.ts';
 import { programUrl } from './url.ts';
 import { copyZones, loadZones } from './zones.ts';
 
-/** What decides whether a statement is accepted, and what it makes. */
+/** The server's settings that decide whether a statement is accepted, and what it creates. */
 const STRICTNESS = `sql_mode character_set_server collation_server lower_case_table_names innodb_strict_mode old_mode
   explicit_defaults_for_timestamp sql_require_primary_key sql_generate_invisible_primary_key max_allowed_packet
   default_storage_engine innodb_default_row_format innodb_force_primary_key transaction_isolation group_concat_max_len
@@ -31,7 +31,7 @@ const STRICTNESS = `sql_mode character_set_server collation_server lower_case_ta
 const INSTALL_HASHES = "INSTALL COMPONENT 'file://component_classic_hashing'";
 /** Rows take about the room of their dump, and indexes as much again. */
 const DISK_FACTOR = 2;
-/** The disk or the memory is full. */
+/** The errors for a full disk and for a lack of memory. */
 const NO_ROOM = [3, 1021, 1037, 1041, 1114];
 
 export interface CopyDeps {
@@ -58,7 +58,7 @@ export async function likenessOf(db: MysqlDatabase, path: string | undefined): P
   const rows = await db.session.query<{ Variable_name: string; Value: string }>('SHOW GLOBAL VARIABLES');
   const all = new Map(rows.map((row) => [row.Variable_name, row.Value]));
   const settings = Object.fromEntries([...all].filter(([name]) => STRICTNESS.includes(name)));
-  // Only then does the binary log make the server refuse anything.
+  // The binary log makes the server refuse statements only if it does not trust the creators of functions.
   if (all.get('log_bin') === 'ON' && all.get('log_bin_trust_function_creators') === 'OFF') settings['log_bin'] = 'ON';
   const names = await db.session.query('SELECT 1 FROM mysql.time_zone_name LIMIT 1').catch(() => null);
   const zones = names === null ? 'hidden' : names.length > 0 ? 'some' : 'none';
@@ -88,7 +88,7 @@ export async function emptyCopy(
   return {
     db,
     scratch,
-    /** Takes the way of a restore, with its privileges. So a dump that loads here would serve as an undo. */
+    /** Loads a dump as a restore does, with the same privileges. So a dump that loads here would serve as an undo. */
     fill: async (file: string | null): Promise<DatabaseAccess> => {
       const { incoming, replaced } = sidesOf(db.name, 'copy');
       if (file !== null)

@@ -3,14 +3,17 @@ import { statementsOf } from './statements.ts';
 
 const EDGE_BYTES = 512;
 const COMPLETED = /^-- Dump completed/m;
-/** A tool that begins with the first comment ends with the second. */
+/** The comments with which each tool begins and ends a dump. */
 const COMMENTS: readonly (readonly [RegExp, RegExp])[] = [
   [/^-- (?:MySQL|MariaDB) dump/m, COMPLETED],
   [/^-- Adminer \S+ .*dump/m, /^-- \d{4}-\d\d-\d\d \d\d:/m],
 ];
-/** Most tools first save the session's settings, and restore them last. They do that without comments too. */
+/**
+ * Matches a statement that saves a session's setting. Most tools begin a dump so and restore the settings last, even if
+ * they write no comments.
+ */
 const SAVES = /^SET\s+(@OLD_(?:CHARACTER_SET_CLIENT|SQL_MODE|TIME_ZONE|\w+_CHECKS))\s*=/;
-/** A whole dump ends each of these that it begins. */
+/** Pairs of statements. A whole dump that has the first of a pair also has the second. */
 const PAIRS: readonly (readonly [RegExp, RegExp])[] = [
   [/^LOCK TABLES?\b/, /^UNLOCK TABLES?\b/],
   [/^START TRANSACTION\b/, /^COMMIT\b/],

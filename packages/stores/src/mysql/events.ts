@@ -40,7 +40,10 @@ export async function pausedEvents(db: Database): Promise<readonly MysqlEvent[]>
   return (await eventsWith(db, PAUSED)).filter(({ name }) => !others.includes(name));
 }
 
-/** This and `resumeEvents` change the app's password, so no program may hold the lease. Both can be repeated. */
+/**
+ * Pauses the enabled events. This and `resumeEvents` change the app's password, so no program may hold the lease. Both
+ * can be repeated.
+ */
 export async function pauseEvents(db: MysqlDatabase): Promise<void> {
   const enabled = await eventsWith(db, ['ENABLED']);
   if (enabled.length === 0) return;
@@ -67,7 +70,10 @@ async function setStatus(db: MysqlDatabase, events: readonly MysqlEvent[], statu
   }
 }
 
-/** `ALTER EVENT` also stores the session's user and settings. Only a superuser may name another user. */
+/**
+ * Sets an event's status. `ALTER EVENT` also stores the session's user and settings. Only a superuser may name another
+ * user.
+ */
 async function alter(session: Session, event: MysqlEvent, status: string): Promise<void> {
   const { name, definer, mode, zone, charset, collation } = event;
   const settings = 'SET sql_mode = ?, time_zone = ?, character_set_client = ?, collation_connection = ?';

@@ -39,7 +39,10 @@ function* hexPieces(digits: string): Iterable<string> {
   for (let from = 0; from < digits.length; from += PIECE_BYTES) yield `0x${digits.slice(from, from + PIECE_BYTES)}`;
 }
 
-/** MariaDB's dump has the bytes of a `BLOB` in a plain literal. A conversion would damage those that are no text. */
+/**
+ * Whether a literal is valid text in the character set. MariaDB's dump has the bytes of a `BLOB` in a plain literal. A
+ * conversion would damage those that are no text.
+ */
 const isText = (inside: string, charset: string): boolean =>
   !charset.startsWith('utf8') ||
   (isUtf8(Buffer.from(inside, 'latin1')) && (charset === 'utf8mb4' || !/[\xf0-\xf4]/.test(inside)));
@@ -63,7 +66,7 @@ export function* inPieces(insert: string, charset: string): Iterable<string> {
   yield rest + insert.slice(copied);
 }
 
-/** A doubled quote does not end a literal. */
+/** Finds the end of a string literal. A doubled quote does not end it. */
 function endOfLiteral(text: string, from: number): number {
   let end = endOfQuote(text, from, true);
   while (end !== -1 && text[end + 1] === text[from]) end = endOfQuote(text, end + 1, true);

@@ -134,8 +134,8 @@ async function prepare(db: MysqlDatabase, files: LeasePort): Promise<Outcome<Lea
 }
 
 /**
- * The server finishes a statement even after its program is gone, so the old sessions end before the grant (I1). The
- * file moves last: once it names the new holder, nobody calls this again.
+ * Moves the lease. The server finishes a statement even after its program is gone, so the old sessions end before the
+ * grant (I1). The file moves last: once it names the new holder, nobody calls this again.
  */
 async function swap(db: MysqlDatabase, files: LeasePort, request: SwapRequest): Promise<Outcome<SwapAnswer>> {
   const { from, to, deadlineMs } = request;

@@ -14,7 +14,7 @@ import { createDatabase } from './row.ts';
 import { createdBy, stepOf } from './script.ts';
 
 const SYSTEM_DATABASES = ['mysql', 'sys', 'information_schema', 'performance_schema', 'idunn_states'];
-/** Views and stored programs wait in memory until the load has ended. */
+/** The limit on views and stored programs, which wait in memory until the load has ended. */
 const PROGRAM_LIMIT_BYTES = 64 * 1_048_576;
 const SETS = /^(?:\/\*!\d+ )?SET /;
 const BAD_VALUE = 1231;
@@ -39,7 +39,7 @@ export async function openMysqlDump(file: string): Promise<(() => DumpBytes) | n
 /** What a script has left beside its tables. */
 interface Loaded {
   readonly programs: readonly StoredStatement[];
-  /** The database that it was dumped from, if it says so. */
+  /** The database from which the script was dumped, if the script names it. */
   readonly old: string | null;
   readonly end: 'whole' | 'unknown';
 }
@@ -95,7 +95,7 @@ async function run(session: Session, script: DumpBytes, own: string): Promise<Lo
     if (programBytes > PROGRAM_LIMIT_BYTES) throw new Error('its views and stored programs have more than 64 MiB');
     const [row] = await session.query<{ settings: unknown }>(SETTINGS);
     await execute(trial, (statement) => createProgram(session, statement));
-    // A copy, since a slice would keep the rows around it in memory.
+    // Copy the statement, since a slice would keep the rows around it in memory.
     programs.push({ settings: String(row?.settings), statement: Buffer.from(text, 'latin1') });
   }
   // A dump names its own mode, and one that does not was written for the server's.
@@ -121,7 +121,10 @@ async function run(session: Session, script: DumpBytes, own: string): Promise<Lo
   return { programs, old: chosen, end };
 }
 
-/** The server would answer a longer statement by closing the connection. */
+/**
+ * Sends a statement, in pieces if it exceeds the limit. The server would answer a longer statement by closing the
+ * connection.
+ */
 async function sendWithin(limitBytes: number, session: Session, text: string): Promise<unknown> {
   if (text.length <= limitBytes) return session.query(text);
   const [client] = await session.query<{ charset: unknown }>('SELECT @@character_set_client AS charset');
@@ -139,7 +142,7 @@ async function execute(text: string, send: (statement: string) => Promise<unknow
     // MySQL 8 has dropped this mode, which every dump of 5.7 and of MariaDB names.
     const without = hasErrno(error, BAD_VALUE) ? text.replace(/NO_AUTO_CREATE_USER,|,?NO_AUTO_CREATE_USER/, '') : text;
     if (without !== text) return execute(without, send);
-    // Only words and names, since the rest may be rows.
+    // Show only the statement's first words and names, since the rest may be rows.
     const start = /^[\w\s`*/!=]{0,60}/.exec(text)?.[0].replace(/\s+/g, ' ').trim();
     const created = stepOf(text).kind === 'program' ? createdBy(text) : null;
     const place = created ? `in the ${created.kind} ${created.name}` : `at "${start}"`;

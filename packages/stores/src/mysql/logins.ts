@@ -4,7 +4,7 @@ import { describeDatabase, type MysqlDatabase } from './access.ts';
 import { hasErrno, quote, withSession } from './connection.ts';
 import type { MysqlAddress } from './url.ts';
 
-/** Named one by one, because the administrator of a hosted server may not grant `ALL`. */
+/** All privileges on a database. They are listed, because the administrator of a hosted server may not grant `ALL`. */
 const EVERYTHING = `SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES,
   LOCK TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, EVENT, TRIGGER`;
 
@@ -19,14 +19,16 @@ export const ROLES = Object.keys(PRIVILEGES) as Role[];
 const NO_SUCH_USER = 1396;
 const LOOK_EVERY_MS = 20;
 const LOCK_OUT_LIMIT_MS = 30_000;
-/** The session has ended by itself, or is an event's, which ends soon. */
+/** The errors of `KILL` for a session that has ended by itself, or is an event's, which ends soon. */
 const NOT_KILLED = [1094, 1095];
 
-/** A user's name has at most 32 characters. With the digest, it is no account that somebody else has made. */
+/**
+ * The user name of a role, within MySQL's 32 characters. The digest keeps it apart from accounts that others have made.
+ */
 export const userOf = ({ name }: MysqlDatabase, role: Role): string =>
   `${name.slice(0, 18)}_${shortDigest(name)}_${role}`;
 
-/** The suffix satisfies the server's `validate_password`. */
+/** The address, user and password of a role. The password's suffix satisfies the server's `validate_password`. */
 export function loginOf(db: MysqlDatabase, role: Role, secret = randomBytes(20).toString('hex')): MysqlAddress {
   return { ...db.admin, user: userOf(db, role), password: `${secret.slice(0, 40)}-Aa1` };
 }

@@ -15,7 +15,10 @@ export interface StoredStatement {
 /** The table of those statements. It moves with the other tables, so its place shows whether they have moved. */
 export const PROGRAMS = 'idunn$programs';
 
-/** Events come first, so that none runs on half of the rest. A package takes its body with it. */
+/**
+ * The queries that list views and stored programs. Events come first, so that none runs on half of the rest. A package
+ * takes its body with it.
+ */
 const OBJECTS = [
   ["'EVENT'", 'EVENTS', 'EVENT'],
   ["'TRIGGER'", 'TRIGGERS', 'TRIGGER'],
@@ -78,7 +81,7 @@ export async function placeLoaded(db: MysqlDatabase, incoming: string, replaced:
   await mendSequences(db, incoming);
   await dropLentColumns(session, name);
   const programs = await session.query<StoredStatement>(`SELECT * FROM ${inside(replaced, PROGRAMS)} ORDER BY n`);
-  // As the service's login, which so becomes the definer. The statements are a dump's, and get no more than that.
+  // Run them as the service's login, which becomes their definer. A dump's statements get no more privileges than that.
   await withSession(await openLogin(db, 'app'), (own) => replay(own, programs), { sendsBytes: true });
 }
 
@@ -97,7 +100,10 @@ async function mendSequences(db: MysqlDatabase, incoming: string): Promise<void>
   });
 }
 
-/** An old dump stands a table in for each view at first. Here a view waits for the one that it reads instead. */
+/**
+ * Creates the views and stored programs. One that fails is tried again after the others, because a view may read a
+ * later one.
+ */
 async function replay(session: Session, programs: readonly StoredStatement[]): Promise<void> {
   const failed: { readonly program: StoredStatement; readonly error: unknown }[] = [];
   for (const program of programs) {

@@ -16,15 +16,17 @@ export interface MysqlProgram extends MysqlVersion {
   readonly file: string;
 }
 
-/** A package's server is often outside a user's `PATH`. */
+/** The usual directories of MySQL's programs. A package's server is often outside a user's `PATH`. */
 const USUAL = ['/usr/bin', '/usr/sbin', '/usr/libexec', '/usr/local/bin', '/usr/local/mysql/bin'];
 const NAMES = {
   MySQL: { server: 'mysqld', client: 'mysql' },
   MariaDB: { server: 'mariadbd', client: 'mariadb' },
 } as const;
-/** From these on, `RENAME TABLE` is atomic even in a crash, which a restore relies on. */
+/**
+ * The oldest supported versions. From these on, `RENAME TABLE` is atomic even in a crash, which a restore relies on.
+ */
 const OLDEST = { MySQL: { major: 8, minor: 0 }, MariaDB: { major: 10, minor: 6 } } as const;
-/** MariaDB's clients print a version of their own before the product's. */
+/** Finds the product's version in a program's output. MariaDB's clients print a version of their own before it. */
 const VERSION = /(\d+)\.(\d+)\.\d+(?:-\d+)?-MariaDB|^(?!.*MariaDB).*?\b(\d+)\.(\d+)\.\d+/;
 
 const rank = ({ major, minor }: Pick<MysqlVersion, 'major' | 'minor'>): number => major * 1_000 + minor;

@@ -3,7 +3,7 @@ import type { Connection } from 'mysql2';
 /** The values of a row, as the server sends them. */
 export type RawRow = readonly (Buffer | null)[];
 
-/** The connection pauses while so much waits for its reader. */
+/** The connection pauses while this many bytes wait for their reader. */
 const BATCH_BYTES = 131_072;
 /** About what a value costs in memory beside its bytes. */
 const VALUE_BYTES = 16;
@@ -24,7 +24,7 @@ export async function* streamRows(connection: Connection, sql: string): AsyncGen
     connection.pause();
     progress.wake();
   }
-  // The library reports a lost connection there, and not to the query.
+  // The library reports a lost connection as an event of the connection, and not of the query.
   connection.on('error', end);
   try {
     const query = connection.query({ sql, rowsAsArray: true, typeCast: false });

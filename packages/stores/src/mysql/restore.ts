@@ -64,7 +64,10 @@ export const loadingOf = (access: MysqlAccess, state: StateContract, id: string)
     }),
 });
 
-/** The commit of a restore is one change of Idunn's row. Whoever then asks `isSwapped` finishes it. */
+/**
+ * The steps of a restore after its load. The commit of a restore is one change of Idunn's row. Whoever then asks
+ * `isSwapped` finishes it.
+ */
 export function restoreOf(access: MysqlAccess, state: StateContract, id: string): ServerRestore {
   const { incoming, replaced } = sidesOf(state.stateId, id);
   const inTurn = <T>(work: (db: MysqlDatabase) => Promise<Outcome<T>>): Promise<Outcome<T>> =>

@@ -7,7 +7,10 @@ import { hasErrno, NO_TABLE, quote } from './connection.ts';
 import { forgetPause } from './events.ts';
 import { dropLogin, ROLES } from './logins.ts';
 
-/** No state's id has an underscore, so no program is ever granted this database. */
+/**
+ * Creates Idunn's own database and tables. No state's id has an underscore, so no program is ever granted this
+ * database.
+ */
 const TABLES = [
   'CREATE DATABASE IF NOT EXISTS idunn_states CHARACTER SET utf8mb4 COLLATE utf8mb4_bin',
   `CREATE TABLE IF NOT EXISTS idunn_states.state (id varchar(63) PRIMARY KEY, identity char(36) NOT NULL, claim text,
@@ -26,7 +29,7 @@ export interface MysqlRow extends KnownState {
   readonly isPlacing: boolean;
 }
 
-/** `null` if Idunn has never used this server for the state. */
+/** Reads the state's row. Returns `null` if Idunn has never used this server for the state. */
 export async function readRow({ session, name }: MysqlDatabase): Promise<MysqlRow | null> {
   type Found = Omit<MysqlRow, 'claim' | 'isPlacing'> & { claim: string | null; isPlacing: number };
   const query = `SELECT identity, claim, state_schema AS stateSchema, restored, is_placing AS isPlacing,
@@ -47,7 +50,10 @@ export async function setRow(db: MysqlDatabase, fields: Readonly<Record<string, 
   await db.session.query(`UPDATE idunn_states.state SET ${columns} WHERE id = ?`, [...Object.values(fields), db.name]);
 }
 
-/** MySQL gives a database no identity. So only the lack of its tables shows that one was made again (I15). */
+/**
+ * Records that the database has had tables. MySQL gives a database no identity. So only the lack of its tables shows
+ * that one was made again (I15).
+ */
 export async function noteTables({ session, name }: MysqlDatabase): Promise<void> {
   const query = `SELECT 1 FROM idunn_states.state WHERE id = ? AND NOT had_tables AND ${HAS_TABLES}`;
   // Most calls change nothing, and must not wait for a lock.
@@ -123,7 +129,7 @@ export async function dropSides({ session, name }: MysqlDatabase, sides: readonl
   for (const { side } of found) await session.query(`DROP DATABASE IF EXISTS ${quote(side)}`);
 }
 
-/** The row goes last, so that a repeat finishes an interrupted call. */
+/** Drops the state's databases, logins and row. The row goes last, so that a repeat finishes an interrupted call. */
 export async function dropAll(db: MysqlDatabase): Promise<void> {
   await db.session.query(`DROP DATABASE IF EXISTS ${quote(db.name)}`);
   await dropSides(db, ['incoming', 'replaced']);

@@ -6,10 +6,13 @@ export type LoadStep =
   /** What follows belongs to this database. `options` makes the new database like it. */
   | { readonly kind: 'database'; readonly name: string; readonly options?: string }
   | { readonly kind: 'run'; readonly text: string }
-  /** It makes what no rename can move, so it runs again in the live database. `trial` runs beside that. */
+  /**
+   * The statement makes a view or a stored program, which no rename can move. So `text` runs later in the live
+   * database, and `trial` runs in the one that is being loaded.
+   */
   | { readonly kind: 'program'; readonly text: string; readonly trial: string };
 
-/** Everything that is changed lies before a statement's body. */
+/** How much of a statement the loader examines. All that it changes lies before the statement's body. */
 const HEAD_BYTES = 2_048;
 const pattern = (source: string): RegExp =>
   new RegExp(String.raw`^\s*${source.replaceAll(' ', String.raw`\s+`)}`, 'di');
@@ -41,7 +44,9 @@ export const ROWS_MODE = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
 /** The mode that `mysqldump` sets would turn 30 February into zeros. */
 const DUMP_MODE = /(?<=^\/\*!\d+ SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE=')NO_AUTO_VALUE_ON_ZERO/;
 
-/** A comment that begins with `!` is code. Spaces in place of its marks keep every position. */
+/**
+ * The start of a statement, with spaces for the marks of `!` comments, which hold code. Every position stays the same.
+ */
 const headOf = (text: string): string =>
   text.slice(0, HEAD_BYTES).replace(/\/\*M?!\d*|\*\//g, (mark) => ' '.repeat(mark.length));
 
@@ -55,8 +60,8 @@ export function createdBy(program: string): { readonly kind: string; readonly na
 export const triggerTableOf = (program: string): string | undefined => CREATED.exec(headOf(program))?.[3];
 
 /**
- * A definer is left out, so that the service's own login becomes it. So is the database's name in a trigger's head.
- * No byte of a body or of a row is changed.
+ * Decides what the loader does with a statement. It removes a definer, so that the service's own login becomes that,
+ * and the database's name in a trigger's head. It changes no byte of a body or of a row.
  */
 export function stepOf(text: string): LoadStep {
   if (text.startsWith('INSERT ')) return { kind: 'run', text };

@@ -1,8 +1,11 @@
 import type { DumpBytes } from '../server/packings.ts';
 
-/** Node's longest string is twice this, and no server takes a longer statement by default. */
+/**
+ * The longest statement that is read. Node's longest string is twice this, and no server takes a longer statement by
+ * default.
+ */
 const STATEMENT_LIMIT_BYTES = 256 * 1_048_576;
-/** Space, comments, and the line that puts MariaDB's client into its sandbox. */
+/** What may lie between statements: space, comments, and the line that puts MariaDB's client into its sandbox. */
 const BETWEEN = /[ \t\r\n]+|(?:#|--(?=[ \t\r\n]))[^\n]*\n|\/\*(?:M?!999999\\-|(?!M?!))[^]*?\*\/|\xef\xbb\xbf/y;
 const DELIMITER = /delimiter[ \t]+(\S+)[^\n]*\n/iy;
 const CLIENT_COMMAND = /(?:\\.|(?:source|system|connect|tee|pager|edit)\b)/iy;

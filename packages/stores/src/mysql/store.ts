@@ -109,7 +109,10 @@ export function createMysqlStore(deps: MysqlStoreDeps): ServerStorePort {
   };
 }
 
-/** A reader's transaction would block a change of the tables, so it ends too. A running event ends with the app. */
+/**
+ * Locks out the app's login and the reader's, whose transaction would block a change of the tables. A running event
+ * ends with the app's sessions.
+ */
 async function lockOutBoth(db: MysqlDatabase): Promise<Outcome<'locked-out'>> {
   const row = await ownRow(db);
   if (!row.ok || row.value === null) return row.ok ? ok('locked-out') : row;

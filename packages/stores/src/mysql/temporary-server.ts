@@ -9,10 +9,10 @@ import { withSession } from './connection.ts';
 import type { MysqlProgram } from './programs.ts';
 import type { MysqlAddress } from './url.ts';
 
-/** By their names on the command line. A server ignores those that it does not know. */
+/** A server's settings, by their names on the command line. A server ignores those that it does not know. */
 export type MysqlSettings = Readonly<Record<string, string>>;
 
-/** Small, and not durable. */
+/** The options that keep a temporary server small. Its data need not be durable. */
 const COMMON = ['innodb-buffer-pool-size=32M', 'innodb-flush-log-at-trx-commit=0', 'innodb-doublewrite=0'];
 const SMALL = {
   MySQL: [...COMMON, 'innodb-redo-log-capacity=16M', 'innodb-flush-method=nosync', 'performance-schema=0'],
@@ -24,7 +24,7 @@ const SMALL = {
     'aria-pagecache-buffer-size=8M',
   ],
 };
-/** No event runs, so that only the programs write. */
+/** The options that isolate a temporary server. No event runs, so that only the programs write. */
 const CLOSED = ['skip-networking', 'mysqlx=0', 'event-scheduler=0', 'local-infile=0', 'sync-binlog=0'];
 
 const loose = (options: readonly string[]): string[] => options.map((option) => `--loose-${option}`);

@@ -14,5 +14,5 @@ const ESCAPED = new RegExp(`[${Object.values(ESCAPES).join('')}]`, 'g');
 
 export const stringLiteral = (bytes: string): string => `'${bytes.replace(ESCAPED, (one) => ESCAPES[one] ?? one)}'`;
 
-/** Without an exponent, the server would read a decimal number. */
+/** Writes a number as a DOUBLE. Without an exponent, the server would read a decimal number. */
 export const doubleLiteral = (digits: string): string => (digits.includes('e') ? digits : `${digits}e0`);

@@ -88,7 +88,7 @@ export async function withTrialCopy<T>(
   });
 }
 
-/** Differs after any change of a row or of the schema. */
+/** A text that differs after any change of a row or of the schema. */
 async function contentOf(db: MysqlDatabase): Promise<string> {
   const tables = (await tablesOf(db)).map(({ name }) => `${quote(db.name)}.${quote(name)}`);
   const sums = tables.length === 0 ? [] : await db.session.query(`CHECKSUM TABLE ${tables.join(', ')}`);

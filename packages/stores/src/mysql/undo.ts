@@ -21,7 +21,7 @@ const MIB = 1_048_576;
 const SPARE_BYTES = 64 * MIB;
 /** The types whose values can be larger than a packet. */
 const LONG_TYPE = /^(?:(?:medium|long)(?:text|blob)|json|geom.*|multi.*|linestring|polygon)$/;
-/** The database's collation has no effect on any other body of an event. */
+/** Matches the body of an event on which the database's collation has an effect. */
 const USES_COLLATION = /\b(?:DECLARE|(?:collation|character_set)_database)\b/i;
 
 export const sizeOf = async (db: MysqlDatabase): Promise<number> =>
@@ -38,7 +38,10 @@ export async function fullOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
   return { ...outlook, obstacles: [...outlook.obstacles, ...inexact.map(obstacleOf)] };
 }
 
-/** The undo loads the backup beside the live database, so the server needs room for both. */
+/**
+ * What an undo would meet, without reading rows. The undo loads the backup beside the live database, so the server
+ * needs room for both.
+ */
 export async function quickOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
   const neededBytes = (await sizeOf(db)) + SPARE_BYTES;
   const [server] = await db.session.query<{ path: string }>('SELECT @@datadir AS path');
@@ -71,7 +74,10 @@ async function tryTables(source: DumpSource): Promise<readonly Inexact[]> {
   return source.inexact;
 }
 
-/** Such a key follows its table into the replaced database, which then cannot be dropped. */
+/**
+ * Finds the foreign keys that lead here from other databases. Such a key follows its table into the replaced database,
+ * which then cannot be dropped.
+ */
 async function keysFromOutside({ session, name }: MysqlDatabase): Promise<readonly Inexact[]> {
   const query = `SELECT CONSTRAINT_NAME AS name, CONCAT(CONSTRAINT_SCHEMA, '.', TABLE_NAME) AS owner
     FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE UNIQUE_CONSTRAINT_SCHEMA = ? AND CONSTRAINT_SCHEMA <> ?`;
@@ -81,7 +87,10 @@ async function keysFromOutside({ session, name }: MysqlDatabase): Promise<readon
   }));
 }
 
-/** An event's variables have the collation that its database had at the last `ALTER EVENT`, and a pause is one. */
+/**
+ * Finds the events whose collation a pause would change. An event's variables have the collation that its database had
+ * at the last `ALTER EVENT`, and a pause is one.
+ */
 async function eventsOfOtherCollation(db: MysqlDatabase): Promise<readonly Inexact[]> {
   const query = `SELECT EVENT_NAME AS name, EVENT_DEFINITION AS body, DATABASE_COLLATION AS collation
     FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ? AND STATUS = 'ENABLED'`;

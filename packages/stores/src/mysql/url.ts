@@ -3,7 +3,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 const TLS_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
 
-/** Who logs in where. */
+/** A server's address, with a user and a password. */
 export interface MysqlAddress {
   readonly host: string;
   readonly port: number;
@@ -14,11 +14,14 @@ export interface MysqlAddress {
   readonly tls?: (typeof TLS_MODES)[number];
   /** A file with the certificates of the server's authority. */
   readonly authority?: string;
-  /** Only a temporary server has one. It then replaces host and port. */
+  /** The Unix socket of a temporary server. It replaces host and port. */
   readonly socket?: string;
 }
 
-/** An unknown parameter is refused, because it may ask for TLS in another driver's words. */
+/**
+ * Parses the administrator's URL. An unknown parameter is refused, because it may ask for TLS in another driver's
+ * words.
+ */
 export function parseAdminUrl(text: string, secret: string): Outcome<MysqlAddress> {
   const url = URL.parse(text.trim());
   const form = `mysql://USER:PASSWORD@HOST:PORT, with at most ssl-ca=FILE and ssl-mode=${TLS_MODES.join('|')}`;

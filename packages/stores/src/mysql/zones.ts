@@ -32,7 +32,7 @@ export function copyZones(from: MysqlAddress, to: MysqlAddress, signal: AbortSig
   });
 }
 
-/** Gives it those of the machine, as a server of `idunn add` has them. Throws if the machine has none. */
+/** Gives a temporary server the machine's time zones, as a server of `idunn add` has them. Throws if there are none. */
 export function loadZones({ product, file }: MysqlProgram, to: MysqlAddress, signal: AbortSignal): Promise<void> {
   const converter = join(dirname(file), '../bin', CONVERTERS[product]);
   return runAll(to, statementsOf(filtered(Readable.from([]), converter, ['/usr/share/zoneinfo'])), signal);

@@ -37,7 +37,7 @@ export interface StateDatabase extends Pick<ServerAccessOptions, 'fleet' | 'cloc
   /** The name of the database and of its owner. */
   readonly name: string;
   readonly admin: ConnectionSettings;
-  /** Connects on first use. */
+  /** Idunn's session, which connects on first use. */
   readonly session: Session;
   readonly timers: Timers;
   passwordOf(role: string): string;
@@ -53,9 +53,9 @@ export class ServerAccess {
   readonly #urls: AdminUrls<ConnectionSettings>;
   readonly #sessions: SharedSessions;
   readonly #turns = new Turns();
-  /** By the state's root, so that a URL needs no query. */
+  /** The settings with their user suffix, by the state's root. With them, making a URL needs no query. */
   readonly #withSuffix = new Map<string, ConnectionSettings>();
-  /** By the server's address. A deployment asks again. */
+  /** Whether a server lacks TLS, by its address. A deployment asks the server again. */
   readonly #lacksTls = new Map<string, boolean>();
 
   /** `explain` names the cause of a missing privilege, if it knows one. */
@@ -74,7 +74,10 @@ export class ServerAccess {
     return done;
   }
 
-  /** For work that changes both the server and the state root, which no transaction spans. */
+  /**
+   * Runs work in turn with other such work. Use it to change both the server and the state root, which no transaction
+   * spans.
+   */
   inTurn<T>(state: StateContract, work: Work<T>): Promise<Outcome<T>> {
     return this.#turns.take(state.root, () => this.use(state, work));
   }
@@ -84,7 +87,10 @@ export class ServerAccess {
     if (admin.ok) this.#lacksTls.delete(addressOf(admin.value));
   }
 
-  /** Says in a silent URL that the server has no TLS, which drivers such as Go's lib/pq would otherwise demand. */
+  /**
+   * Adds `sslmode=disable` if the URL names no mode and the server has no TLS. Drivers such as Go's lib/pq would
+   * otherwise demand TLS.
+   */
   async withSslMode(db: StateDatabase): Promise<StateDatabase> {
     const { admin } = db;
     if ('sslmode' in admin || sslModeOf(admin) !== 'prefer') return db;

@@ -5,7 +5,7 @@ import type { Session } from './port.ts';
 import { requireChannelBinding, tlsAttempts } from './tls.ts';
 import { addressOf, type ConnectionSettings, parseUrl } from './url.ts';
 
-/** Long enough for a hosted server that has to wake up. */
+/** The time limit for connecting. It is long enough for a hosted server that has to wake up. */
 const CONNECT_LIMIT_MS = 10_000;
 const KEEP_ALIVE_MS = 10_000;
 const NO_TLS = 'The server does not support SSL connections';
@@ -123,7 +123,7 @@ export async function logIn(settings: ConnectionSettings, { answerLimitMs }: Ses
       port: Number(port),
       user,
       database: dbname,
-      // As a function, so that the library never falls back on PGPASSWORD or ~/.pgpass.
+      // The password is a function, so that the library never falls back on PGPASSWORD or the user's .pgpass.
       password: () => password,
       options,
       ssl,

@@ -5,7 +5,7 @@ import { databaseOf } from './names.ts';
 import { ownerFunction } from './owner-function.ts';
 import type { Session } from './port.ts';
 
-/** While a deployment waits, only so much is counted. That takes about a tenth of a second. */
+/** The most bytes of tables whose rows are counted while a deployment waits. That takes about a tenth of a second. */
 const PAUSED_LIMIT_BYTES = 64 * 1_048_576;
 
 /** The definition of `rows_of`. A table that is locked, hidden or gone counts as `null`. */
@@ -13,7 +13,10 @@ const COUNTER = `SET lock_timeout = 100 AS $$ DECLARE n float8; BEGIN
     EXECUTE 'SELECT count(*) FROM ONLY ' || name INTO n; RETURN n;
   EXCEPTION WHEN OTHERS THEN RETURN NULL; END $$`;
 
-/** The smallest tables, up to $1 bytes together. Of an extension's tables, a dump has only some rows. */
+/**
+ * Counts the rows of the smallest tables, up to $1 bytes together. It skips an extension's tables, of which a dump has
+ * only some rows.
+ */
 const COUNT = `SELECT name, pg_temp.rows_of(name) AS rows FROM (
     SELECT oid::regclass::text AS name, sum(pg_relation_size(oid)) OVER (ORDER BY pg_relation_size(oid), oid) AS bytes
     FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND oid >= 16384

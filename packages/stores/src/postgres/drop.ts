@@ -41,7 +41,7 @@ async function dropRole(db: StateDatabase, name: string): Promise<void> {
   }
 }
 
-/** The row goes last, so a repeat finishes an interrupted call. */
+/** Drops all that the server has of a state. The row goes last, so a repeat finishes an interrupted call. */
 export async function dropState(db: StateDatabase): Promise<Outcome<'dropped'>> {
   const row = await readRow(db);
   if (row !== null) {

@@ -7,7 +7,7 @@ export const subscriptionsOf = (database: '$1' | 'current_database()'): string =
   `SELECT 'the subscription ' || subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
     WHERE datname = ${database}`;
 
-/** `own` is the database's owner. What an extension brings comes back with it. */
+/** The query of `lostByDump`. `own` is the database's owner. What an extension brings comes back with it. */
 const LOSSES = `SET search_path = pg_catalog;
   WITH db AS (SELECT oid, datdba AS own FROM pg_database WHERE datname = current_database()),
   owned (class, id, owner) AS (

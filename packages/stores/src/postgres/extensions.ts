@@ -6,7 +6,7 @@ import type { PostgresServers } from './port.ts';
 import { SESSION_SETTINGS } from './shared-sessions.ts';
 import { formatUrl, parseUrl } from './url.ts';
 
-/** A provider's own extension may not even be listed as available. */
+/** Lists the extensions that need a superuser. A provider's own extension may not even be listed as available. */
 const UNTRUSTED = `${SESSION_SETTINGS}; SELECT extname AS name FROM pg_extension WHERE extname NOT IN (
   SELECT name FROM pg_available_extension_versions WHERE installed AND (trusted OR NOT superuser))`;
 /** Hosted servers add this one to every database. It holds no data, so a load can go without it. */

@@ -8,11 +8,17 @@ import { describe, isForeign, type RowVerdict, refusalOf, stopIf, underRow } fro
 const LOCK_OUT_LIMIT_MS = 30_000;
 const LONGEST_POLL_MS = 50;
 
-/** A login holds this lock from before its last check until `pg_stat_activity` shows its role. */
+/**
+ * Lists the logins that are under way. A login holds this lock from before its last check until `pg_stat_activity`
+ * shows its role.
+ */
 const LOGINS = `
   SELECT virtualtransaction AS id FROM pg_locks WHERE locktype = 'object' AND classid = 'pg_database'::regclass
     AND objid = (SELECT oid FROM pg_database WHERE datname = $1) AND mode = 'RowExclusiveLock'`;
-/** A session whose role somebody has dropped has no name. It can still write, and Idunn may not end it. */
+/**
+ * Ends the sessions of the given roles. It also lists those whose role somebody has dropped: they have no name and can
+ * still write, but Idunn may not end them.
+ */
 const TERMINATE = `
   SELECT pid AS id, CASE WHEN usename IS NOT NULL THEN pg_terminate_backend(pid) END FROM pg_stat_activity
   WHERE usename = ANY ($2) OR (datname = $1 AND usesysid IS NOT NULL AND usename IS NULL)`;
@@ -65,7 +71,7 @@ const notProven = (db: StateDatabase, what: string, remedy: string): Outcome<nev
   refused(refusal('fence-not-proven', `${what} in the ${describe(db)} has not ended.`, { remedy }));
 
 export interface Locking {
-  /** PL/pgSQL that stops the change, and that makes the rest of it. */
+  /** `checks` is PL/pgSQL that may stop the change, and `change` is PL/pgSQL that makes the rest of it. */
   readonly checks: string;
   readonly change: string;
   /** An SQL condition on `idunn.role`. */

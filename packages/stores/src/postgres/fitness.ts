@@ -22,7 +22,7 @@ interface ServerFacts {
   readonly lacks: string;
   readonly mayKeepTables: boolean;
   readonly hasDatabase: boolean;
-  /** `null` without a role of the owner's name. */
+  /** Whether the owner's role can log in; `null` if there is no such role. */
   readonly ownerCanLogIn: boolean | null;
 }
 
@@ -82,7 +82,7 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
       refusal('foreign-claim', `The ${what} already exists, and this fleet did not create it.`, { remedy }),
     );
   }
-  // P4
+  // The owner of all objects must not be able to log in (P4).
   if (!facts.ownerCanLogIn) return ok('fit');
   return unfit(
     `the role ${db.name} can log in, and no fence would stop it`,
@@ -90,7 +90,7 @@ export async function checkServer(db: StateDatabase): Promise<Outcome<'fit'>> {
   );
 }
 
-/** A socket, or an address that every machine takes for itself. */
+/** Whether the server's address is a socket, or one that every machine takes for itself. */
 async function isOwnMachine({ admin: { host = '' } }: StateDatabase): Promise<boolean> {
   if (host.startsWith('/')) return true;
   const found = await lookup(host, { all: true }).catch(() => []);
@@ -98,8 +98,8 @@ async function isOwnMachine({ admin: { host = '' } }: StateDatabase): Promise<bo
 }
 
 /**
- * A pooler gives a statement either the session that was used last, or the next one in turn. The process id of the
- * login proves nothing, because harmless proxies replace it too.
+ * Detects a pooler that shares sessions. A pooler gives a statement either the session that was used last, or the next
+ * one in turn. The process id of the login proves nothing, because harmless proxies replace it too.
  */
 function sharesSessions({ admin, session }: StateDatabase): Promise<boolean> {
   const pidOf = async (one: Session): Promise<number | undefined> =>

@@ -10,7 +10,10 @@ import { requireRows, setRow } from './swap.ts';
 import { ADD_STAMP } from './tables.ts';
 import { addressOf } from './url.ts';
 
-/** Every start calls this, often while requests wait. So only a new database or address is checked and tried. */
+/**
+ * Prepares the state's files and database for a start. Requests often wait meanwhile, so only a new database or address
+ * is checked and tried.
+ */
 export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outcome<LeaseRows>> {
   const inFile = await files.prepare(db.state);
   if (!inFile.ok) return inFile;
@@ -44,7 +47,10 @@ const gone = ({ store }: StateDatabase, lack: string): Outcome<never> =>
 export const hasMovedOn = (marker: DatabaseMarker | null, row: ServerRow | null): boolean =>
   marker !== null && row?.identity === marker.identity && row.stamp > (marker.stamp ?? 0);
 
-/** A build without PostgreSQL moves only the lease file. Its holder and its epoch carry over to the server (I1). */
+/**
+ * Brings the server's row up to the lease file. A build without PostgreSQL moves only the lease file. Its holder and
+ * its epoch carry over to the server (I1).
+ */
 async function catchUp(db: StateDatabase, inFile: LeaseRows): Promise<Outcome<LeaseRows>> {
   const rows = await requireRows(db);
   const [file] = Object.values(inFile);
@@ -82,8 +88,9 @@ export async function acceptDatabase(
 }
 
 /**
- * The database stays where it is. One commit gives its row the stamp of `least` and locks the other machine's roles
- * (R2). The marker comes first: with it, no start creates a database that is missing (I15).
+ * Takes over the database from another machine of the region. The database stays where it is. One commit gives its row
+ * the stamp of `least` and locks the other machine's roles (R2). The marker comes first: with it, no start creates a
+ * database that is missing (I15).
  */
 export async function adopt(
   db: StateDatabase,

@@ -9,7 +9,7 @@ import type { Session } from './port.ts';
 
 /** One installation of PostgreSQL. */
 export interface Programs {
-  /** Holds the programs. It has no symbolic links. */
+  /** The directory of the programs. Its path has no symbolic links. */
   readonly directory: string;
   readonly major: number;
 }

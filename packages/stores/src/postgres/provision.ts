@@ -16,7 +16,9 @@ const SLOW_LIMIT_MS = 120_000;
 export const inOwnSession = <T>(db: StateDatabase, work: (session: Session) => Promise<T>): Promise<T> =>
   inSession(formatUrl(db.admin), work, { answerLimitMs: SLOW_LIMIT_MS });
 
-/** Another host has created the same thing at the same time. `IF NOT EXISTS` does not cover that. */
+/**
+ * Ignores the error if another host has created the same thing at the same time. `IF NOT EXISTS` does not cover that.
+ */
 function ignoreDuplicate(error: unknown): void {
   if (!hasSqlState(error, '23505', '42710', '42P04', '42P06', '42P07')) throw error;
 }
@@ -57,7 +59,9 @@ async function createDatabase(session: Session, name: string): Promise<void> {
   await session.query(`CREATE DATABASE ${identifier(name)} OWNER ${identifier(name)} ${options}`);
 }
 
-/** At Azure, the schema `public` of a new database belongs to the provider's role, of which Idunn's is a member. */
+/**
+ * Lets the owner use the schema `public`. At Azure, that belongs to the provider's role, of which Idunn's is a member.
+ */
 export async function openPublicSchema(url: string, owner: string): Promise<void> {
   const block = `BEGIN IF NOT has_schema_privilege(${literal(owner)}, to_regnamespace('public'), 'CREATE') THEN
     GRANT ALL ON SCHEMA public TO ${identifier(owner)}; END IF; END`;

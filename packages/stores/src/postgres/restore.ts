@@ -127,7 +127,7 @@ export class DatabaseRestore {
     });
   }
 
-  /** In the place of `swap`, for a restore of only the files. */
+  /** Keeps the database as it is. A restore of only the files calls this instead of `swap`. */
   keep(row: RestoredRow): Promise<Outcome<unknown>> {
     return onServer(this.#servers, this.#state, (session) => this.#commit(session, row, ''));
   }
@@ -140,7 +140,7 @@ export class DatabaseRestore {
       IF NOT FOUND THEN RAISE 'the lease has moved since the restore began'; END IF;
       ${renames}
     END`;
-    // One message, so that a daemon that is cut off holds no lock.
+    // Send all statements in one message, so that a daemon that is cut off holds no lock.
     return ok(await session.query(`SET LOCAL synchronous_commit = on; DO ${literal(body)}`));
   }
 

@@ -35,7 +35,10 @@ const SETTINGS: Readonly<Partial<Record<LoginRole['kind'], readonly string[]>>> 
   reader: ['default_transaction_read_only = on', "idle_in_transaction_session_timeout = '1min'"],
 };
 
-/** A server may log the statement, so it gets only a hash. Neon refuses hashes, and is known by its own setting. */
+/**
+ * The `PASSWORD` clause of a role. A server may log the statement, so it gets only a hash. Neon refuses hashes, and is
+ * known by its own setting.
+ */
 export async function passwordClause(session: Session, password: string): Promise<string> {
   const neon = await session.query("SELECT WHERE current_setting('neon.forward_ddl', true) = 'on'");
   return `PASSWORD ${literal(neon.length > 0 ? password : scramVerifier(password))}`;
@@ -56,7 +59,10 @@ export const listRole = (
 export const stopIfSpent = ({ name }: LoginRole): string =>
   stopIf(`EXISTS (SELECT FROM idunn.role WHERE name = ${literal(name)} AND status <> 'open')`, 'spent');
 
-/** A writer acts as the owner, so what it creates belongs to the owner. As its member, Idunn may end its sessions. */
+/**
+ * Creates a role unless it is listed. A writer acts as the owner, so what it creates belongs to the owner. As its
+ * member, Idunn may end its sessions.
+ */
 export async function createRole(db: StateDatabase, role: LoginRole): Promise<string> {
   const [name, owner] = [identifier(role.name), identifier(db.name)];
   const asOwner = `GRANT ${owner} TO ${name}; ALTER ROLE ${name} SET role = ${owner};`;

@@ -13,9 +13,9 @@ export interface ServerRow {
   readonly lease: LeaseRow;
   readonly identity: string;
   readonly claim: OwnerClaim | null;
-  /** 0 unless a region has moved the service. */
+  /** The region's stamp. It is 0 unless a region has moved the service. */
   readonly stamp: number;
-  /** A locked role may still have a session. */
+  /** Whether a locked role may still have a session. */
   readonly isFencing: boolean;
   /** `replaced`: it lacks the owner or the access list that Idunn gives it. Its OID would change in an upgrade. */
   readonly database: 'present' | 'replaced' | 'missing';
@@ -33,7 +33,7 @@ const READ_ROW = `
       WHEN pg_get_userbyid(datdba) = datname AND datacl IS NOT NULL THEN 'present' ELSE 'replaced' END AS database
   FROM idunn.lease held LEFT JOIN pg_database ON datname = $2 WHERE state_id = $1`;
 
-/** No rows if Idunn has never used this server. */
+/** Queries Idunn's tables. Returns no rows if Idunn has never used this server. */
 export async function queryTables<Row>(
   { session }: StateDatabase,
   text: string,
@@ -77,14 +77,17 @@ export async function underRow(db: StateDatabase, ...statements: readonly string
   return answer?.verdict ?? 'no-row';
 }
 
-/** An SQL condition on `held`. A machine without a marker never had the state, so the owner claim judges it. */
+/**
+ * An SQL condition that a later home has taken the row `held`. A machine without a marker never had the state, so the
+ * owner claim judges it.
+ */
 export async function isSuperseded({ state }: StateDatabase): Promise<string> {
   const marker = await readMarker(state);
   if (!marker.ok) return `${STAMP} > 0`;
   return marker.value === null ? 'false' : `${STAMP} > ${marker.value.stamp ?? 0}`;
 }
 
-/** An SQL condition on `held`. */
+/** An SQL condition that another fleet has claimed the row `held`. */
 export const isForeign = ({ fleet }: StateDatabase): string =>
   `coalesce(held.claim->>'fleet' <> ${literal(fleet)}, false)`;
 

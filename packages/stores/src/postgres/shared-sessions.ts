@@ -3,8 +3,9 @@ import { type ClosableSession, connect } from './connection.ts';
 export const ANSWER_LIMIT_MS = 10_000;
 
 /**
- * With this search path, no function that a program has created runs with Idunn's privileges. A fence must see the
- * latest row, and must survive a crash of the server, whatever the server's defaults are.
+ * The settings of Idunn's sessions. With this search path, no function that a program has created runs with Idunn's
+ * privileges. A fence must see the latest row, and must survive a crash of the server, whatever the server's defaults
+ * are.
  */
 export const SESSION_SETTINGS = `
   SET search_path = pg_catalog;

@@ -102,7 +102,7 @@ export async function signalSessions(session: Session, database: string): Promis
   await session.query(query, [database]);
 }
 
-/** The roles with the other sessions. */
+/** The roles that have a session in the database which Idunn may not end. */
 export async function foreignRolesIn(session: Session, database: string): Promise<readonly string[]> {
   const query = `SELECT DISTINCT usename FROM pg_stat_activity
     WHERE datname = $1 AND usename IS NOT NULL AND NOT ${MAY_END}`;

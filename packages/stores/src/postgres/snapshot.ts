@@ -13,7 +13,7 @@ import { findPrograms, majorOf } from './programs.ts';
 /** How long a dump waits for a table that another session has locked against reading. */
 const LOCK_WAIT_MS = 60_000;
 const NO_DATABASE = '3D000';
-/** Close to the size of an uncompressed dump, which holds no indexes. */
+/** Measures the tables. The sum is close to the size of an uncompressed dump, which holds no indexes. */
 const TABLE_BYTES = `SET search_path = pg_catalog; SET lock_timeout = ${LOCK_WAIT_MS};
   SELECT sum(pg_table_size(oid))::float8 AS bytes FROM pg_class WHERE relkind = 'r'`;
 const HIDDEN_ROWS = `SELECT oid::regclass::text AS name, current_user AS role FROM pg_class

@@ -37,7 +37,8 @@ export async function swap(db: StateDatabase, files: LeasePort, request: SwapReq
   const locked = await lock(db, revocation(db, request), untilMs);
   if (locked !== 'done') return answerOf(db, locked);
   if (!(await endSessions(db, untilMs)).ok) return ok({ kind: 'busy', store: db.store.id });
-  // Before the grant, because the engine does not repeat a swap that the server's row shows as done.
+  // The file is written before the grant, because the engine does not repeat a swap that the server's row shows as
+  // done.
   const copied = await copyToFile(db, files, request);
   return copied.kind === 'swapped' ? answerOf(db, await grant(db, request.to)) : ok(copied);
 }
@@ -78,7 +79,10 @@ async function grant(db: StateDatabase, to: SwapRequest['to']): Promise<RowVerdi
   );
 }
 
-/** A gated launcher reads the lease file, which follows the server's row from any lower epoch. */
+/**
+ * Repeats a swap in the lease file, which a gated launcher reads. The file follows the server's row from any lower
+ * epoch.
+ */
 async function copyToFile({ state }: StateDatabase, files: LeasePort, request: SwapRequest): Promise<SwapAnswer> {
   const rows = await files.read(state);
   if (rows.kind === 'unknown') return rows;

@@ -2,7 +2,7 @@ import type { Session } from './port.ts';
 
 /** The libpq parameters that a program's URL keeps. */
 const SHARED = ['host', 'sslmode', 'sslrootcert', 'sslnegotiation', 'channel_binding', 'options', 'connect_timeout'];
-/** These identify Idunn, so no program gets them. */
+/** The parameters that identify Idunn, which no program gets. */
 const PRIVATE = ['sslcert', 'sslkey'];
 
 /** What a provider's page or an env file puts around a URL. */
@@ -10,7 +10,7 @@ const WRAPPING = /^(?:psql\s+|(?:export\s+)?\w+\s*=\s*)?(['"]?)(?:jdbc:)?(.*)\1$
 const SCHEME = /^postgres(?:ql)?(?:\+\w+)?:\/\//i;
 const ADDRESS = String.raw`(?<host>\[[\da-fA-F:.]+\]|[\w.%-]*)(?::(?<port>\d+))?`;
 const REST = String.raw`(?:/(?<dbname>[^?@]*))?(?:\?(?<query>\w+=.*)?)?`;
-/** The password may have characters that should have been percent-encoded. */
+/** Splits a URL into its parts. The password may have characters that should have been percent-encoded. */
 const PARTS = new RegExp(`^(?:(?<user>[^:/?]*)(?::(?<password>.*?))?@)??${ADDRESS}${REST}$`);
 
 const POOLER = /^(?:\{role\}(?<suffix>.*)@)?\[?(?<host>.*?)\]?:(?<port>\d+)$/;
@@ -59,7 +59,10 @@ export function formatUrl(settings: ConnectionSettings): string {
   return `postgresql://${login}@${isSocket ? 'localhost' : address}:${port}/${part('dbname')}${query && `?${query}`}`;
 }
 
-/** Supabase's pooler finds the project in the user name, `ROLE.PROJECT`, and the server sees only the role. */
+/**
+ * Whether the user name may have a suffix. Supabase's pooler finds the project in the user name, `ROLE.PROJECT`, and
+ * the server sees only the role.
+ */
 const mayHaveSuffix = ({ user = '' }: ConnectionSettings): boolean => /[.@]/.test(user);
 
 /** Adds what follows the role in the user name, as `userSuffix`. The URLs of all other roles then get it too. */

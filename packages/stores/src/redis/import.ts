@@ -14,7 +14,10 @@ import { keptTemplate, type ServerPlaces } from '../server/temporary.ts';
 import { loadDump } from './load.ts';
 import { saveSnapshot } from './snapshot.ts';
 
-/** The unpacked dump, the temporary server's snapshot, Idunn's copy of that, and the backup of the old data. */
+/**
+ * An import needs room for the unpacked dump, the temporary server's snapshot, Idunn's copy of that, and the backup of
+ * the old data.
+ */
 const DISK_FACTOR = 4;
 
 export const redisImport =
@@ -63,7 +66,7 @@ async function importDump(
   }
 }
 
-/** Returns the digest of the bytes, or `null` if there are too many. */
+/** Writes a dump's bytes to a file. Returns their digest, or `null` if there are too many. */
 async function unpack(bytes: DumpBytes, to: string, limitBytes: number, signal: AbortSignal): Promise<string | null> {
   await using file = await open(to, 'wx');
   // The directory is private to the temporary server's user.

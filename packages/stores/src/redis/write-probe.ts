@@ -9,9 +9,9 @@ const LIMITS = { ms: 3_000, bytes: 262_144 };
 const REFUSALS = ['OOM', 'MISCONF', 'READONLY', 'NOREPLICAS'] as const;
 
 export interface RedisWrites {
-  /** Why it refused the probe's write, or `null` if it took it. */
+  /** Why the server refused the probe's write, or `null` if it took it. */
   readonly refusal: (typeof REFUSALS)[number] | null;
-  /** The writes of all clients that it has refused for lack of memory. Always 0 before Redis 6.2. */
+  /** How many writes of all clients the server has refused for lack of memory. It is always 0 before Redis 6.2. */
   readonly refusedForMemory: number;
   readonly usedBytes: number;
   readonly limitBytes: number;

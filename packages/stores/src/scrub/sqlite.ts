@@ -53,7 +53,10 @@ export function rewriteSqlite(file: string, draft: string): void {
   renameSync(draft, file);
 }
 
-/** A full-text index keeps the words of deleted rows, and the planner's statistics keep samples of index keys. */
+/**
+ * Removes what SQLite has derived from scrubbed rows. A full-text index keeps the words of deleted rows, and the
+ * planner's statistics keep samples of index keys.
+ */
 function dropDerivedRows(database: DatabaseSync): void {
   const rows = database.prepare("SELECT name, sql FROM sqlite_schema WHERE type = 'table'").all();
   const tables = new Map(rows.map(({ name, sql }) => [String(name), String(sql)]));

@@ -8,7 +8,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { isDatabase, SIDE_FILE, serverOf } from '@idunn/kernel/state-files';
 import { rewriteSqlite } from './sqlite.ts';
 
-/** `serverOf` knows a server that runs. These stay when it has stopped. */
+/** The files that a database server leaves when it has stopped. `serverOf` recognizes only one that runs. */
 const SERVER_FILE = /^(?:PG_VERSION|ibdata1|WiredTiger|appendonlydir|.*\.rdb)$/;
 
 export interface ProjectTrimOrders {
@@ -32,7 +32,7 @@ export async function trimProject(orders: ProjectTrimOrders): Promise<void> {
   await trimDirectory(orders, '.');
 }
 
-/** Returns whether the directory stays. */
+/** Trims a directory, and returns whether it stays. */
 async function trimDirectory(orders: ProjectTrimOrders, directory: string): Promise<boolean> {
   const place = join(orders.data, directory);
   // Nothing below could address such a name, so its file would stay unseen.
@@ -48,7 +48,7 @@ async function trimDirectory(orders: ProjectTrimOrders, directory: string): Prom
   return (isMounted && orders.keepsUploads) || readdirSync(place).length > 0;
 }
 
-/** Returns whether the entry stays. */
+/** Trims an entry, and returns whether it stays. */
 async function trimEntry(orders: ProjectTrimOrders, path: string): Promise<boolean> {
   const { data, mounts, ofServers, keepsUploads, draft } = orders;
   const name = join(data, path);
@@ -69,7 +69,7 @@ async function trimEntry(orders: ProjectTrimOrders, path: string): Promise<boole
   return true;
 }
 
-/** A reader leaves an empty log. */
+/** Whether a database or its log was written since a time. An empty log does not count, because a reader leaves one. */
 const wasChanged = (database: string, sinceMs: number): boolean =>
   [database, `${database}-wal`].some((file) => {
     const status = lstatSync(file, { throwIfNoEntry: false });

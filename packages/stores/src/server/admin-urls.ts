@@ -51,7 +51,9 @@ export class AdminUrls<Settings> {
     if (run !== undefined && this.#clock.monotonicMs() - run.atMs >= RETRY_MS) await this.refresh(secret);
   }
 
-  /** The last URL outlives a failure of the command, so that a vault's outage blocks no restart (I9). */
+  /**
+   * Runs a secret's command. If that fails, the last URL stays in use, so that a vault's outage blocks no restart (I9).
+   */
   async #run(secret: SecretGrant, last: CommandRun<Settings> | undefined): Promise<Outcome<Settings>> {
     const known = await last?.answer;
     const read = await readUrl(known?.ok ? hurried(secret) : secret, this.#sources, this.#form);

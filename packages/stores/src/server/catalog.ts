@@ -19,7 +19,7 @@ const tableSchema = z.object({
   name: z.string(),
   kind: z.enum(['table', 'view']),
   columns: z.array(columnSchema),
-  /** Includes the unique indexes. */
+  /** The table's constraints, including its unique indexes. */
   constraints: z.array(constraintSchema),
 });
 

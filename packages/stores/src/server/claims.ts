@@ -8,7 +8,10 @@ import { readMarker, writeMarker } from './marker.ts';
 export const hasSameOwner = (one: OwnerClaim, other: OwnerClaim | null): boolean =>
   one.fleet === other?.fleet && one.target === other.target;
 
-/** A foreign claim comes first, the server's before the file's. Of two own claims, the later one counts. */
+/**
+ * Chooses the claim that counts. A foreign claim comes first, the server's before the file's. Of two own claims, the
+ * later one counts.
+ */
 export function claimOfBoth(
   fleet: string,
   server: OwnerClaim | null,

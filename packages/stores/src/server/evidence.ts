@@ -1,6 +1,9 @@
 import { catalogue, type Refusal } from '@idunn/kernel';
 
-/** Evidence has no remedy of its own, so the text carries one that says more than the catalogue's. */
+/**
+ * Turns a refusal into unknown evidence. Evidence has no field for a remedy, so the text carries any that differs from
+ * the catalogue's.
+ */
 export const unknownAfter = ({
   code,
   reason,

@@ -18,7 +18,7 @@ const unread = (because: string): string => `Idunn cannot tell what it changed i
 
 /** Notes the catalog before a migration, to say later what a failed one has left. */
 export function liveMigrationOf(grant: MigrationGrant, directory: string, login: MigrationLogin): ServerMigration {
-  // It exists from before the login is opened until the run's end is recorded.
+  // This file exists from before the login is opened until the run's end is recorded.
   const file = join(directory, `${grant.plan.target}.catalog`);
   async function remains(): Promise<string> {
     const noted = readOwnIfThere(file);

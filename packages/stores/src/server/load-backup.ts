@@ -10,7 +10,7 @@ interface Loading {
   /** The schema of a database that the server still has from an earlier start, or else `null`. */
   survivingSchema(): Promise<Outcome<string | null>>;
   checkSessions(): Promise<Outcome<unknown>>;
-  /** Returns warnings. Without a file, the new database is empty. */
+  /** Loads a dump into a new database, and returns warnings. Without a file, the database stays empty. */
   load(file: string | null, signal: AbortSignal): Promise<Outcome<readonly string[]>>;
 }
 

@@ -12,7 +12,7 @@ const LARGEST_MARKER_BYTES = 4_096;
 /** Records in the state root which database the state has, since an empty server cannot say what it lacks (I15). */
 const markerSchema = z.object({
   schema: z.enum(['idunn.postgres-marker/v1', 'idunn.mysql-marker/v1']),
-  /** Of the server's row. */
+  /** The identity of the server's row. */
   identity: z.string(),
   /** The highest epoch of the server's claim. */
   epoch: z.int(),

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import type { ServerKind } from '@idunn/config';
 import type { SigningKey } from '@idunn/kernel';
 
-/** A login's password follows from the host's key, so none is stored. */
+/** Derives a login's password from the host's key, so that none is stored. */
 export function derivedPassword(key: Pick<SigningKey, 'privateKey'>, kind: ServerKind, login: string): string {
   const hostKey = key.privateKey.export({ format: 'der', type: 'pkcs8' });
   const derived = createHmac('sha256', hostKey).update(`idunn.${kind}-passwords/v1`).digest();

@@ -18,7 +18,7 @@ export interface Selectable<Table, Key> {
 /** Which rows a copy gets. Every table is either whole or empty. */
 export interface Selection<Table = TableSize, Key = TableLink> {
   readonly copiedBytes: number;
-  /** Largest first. */
+  /** The tables that stay empty, largest first. */
   readonly leftOut: readonly Table[];
   /** The keys from copied rows to tables that are left out. The copy has them as `NOT VALID`. */
   readonly dangling: readonly Key[];

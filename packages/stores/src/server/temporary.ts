@@ -16,9 +16,9 @@ import { freeIn } from './room.ts';
 
 /** Both directories are deleted when the daemon starts. Any user must be able to pass through their parents. */
 interface ServerDirectories {
-  /** On a disk. */
+  /** The directory for the servers' data, which must be on a disk. */
   readonly data: string;
-  /** A short path, because that of a socket may have only 107 bytes. */
+  /** The directory for the sockets. Its path must be short, because that of a socket may have only 107 bytes. */
   readonly sockets: string;
 }
 
@@ -102,7 +102,7 @@ export async function keptTemplate(
 
 interface Launching {
   readonly readyAt: string;
-  /** The default is the error output. */
+  /** Where the server writes its log. The default is the error output. */
   readonly logsTo?: 'stdout';
   readonly endedBy: 'QUIT' | 'KILL';
   readonly sandbox: readonly string[];

@@ -5,14 +5,17 @@ import { compareCatalogs } from '../server/compare.ts';
 import type { SqliteCatalog } from './sqlite-catalog.ts';
 
 const INSPECTOR = new URL(import.meta.url.endsWith('.ts') ? './inspector.ts' : './inspector.js', import.meta.url);
-/** Enough for schemas with 100,000 columns. */
+/** The limit on the inspector's answer, which is enough for schemas with 100,000 columns. */
 const ANSWER_LIMIT = 16 * 1_024 ** 2;
 const NO_TABLES: SqliteCatalog = { tables: [], enums: [], others: [] };
 
 export interface InspectorOrders {
   readonly root: string;
   readonly stores: readonly StateStore[];
-  /** Only for a copy. Of live files, the inspector reads a few bytes, and takes no lock (I7). */
+  /**
+   * Also read the schemas, which is only for a copy. Of live files, the inspector reads a few bytes, and takes no lock
+   * (I7).
+   */
   readonly readsSchemas?: true;
   /** Databases that were found earlier. The search of a large store may miss them now. */
   readonly known?: readonly string[];
@@ -20,7 +23,7 @@ export interface InspectorOrders {
 }
 
 export interface InspectedDatabase {
-  /** Relative to the root. */
+  /** The database's path, relative to the root. */
   readonly path: string;
   readonly mode: 'wal' | 'journal' | 'encrypted';
   readonly catalog?: SqliteCatalog;
@@ -44,7 +47,10 @@ const inspect = (orders: InspectorOrders, context: CopyContext): Promise<Inspect
 const databasesOf = (found: InspectorAnswer): readonly InspectedDatabase[] =>
   found.kind === 'failed' ? [] : found.databases;
 
-/** Outside WAL mode, one build's readers and the other's writers lock each other out. Doubt counts as no (I10). */
+/**
+ * Why two builds cannot share the databases, or `null`. Outside WAL mode, one build's readers and the other's writers
+ * lock each other out. A database that cannot be checked is not shared (I10).
+ */
 function whyUnshared(found: InspectorAnswer, when = ''): string | null {
   if (found.kind === 'failed') return `Idunn cannot read the databases${when}: ${found.because}`;
   const odd = found.databases.find(({ mode }) => mode !== 'wal');

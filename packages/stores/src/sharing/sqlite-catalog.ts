@@ -69,7 +69,7 @@ function columnOf({ id, type, notnull, dflt_value: given, pk, hidden }: Row, has
   };
 }
 
-/** Only its statement shows the expressions and the condition of an index. */
+/** Describes a table's unique indexes. Only its statement shows the expressions and the condition of an index. */
 function uniqueIndexesOf(query: Query, table: unknown): string[][] {
   const unique = `SELECT list.name, partial, sql FROM pragma_index_list(?) AS list
     LEFT JOIN sqlite_schema USING (name) WHERE "unique" AND origin <> 'pk'`;
@@ -105,7 +105,10 @@ function checksOf(tokens: readonly string[]): string[][] {
   });
 }
 
-/** A tool that rebuilds a table may write the same statement with other quotes, case and spaces. */
+/**
+ * Splits SQL into tokens in a normal form. A tool that rebuilds a table may write the same statement with other quotes,
+ * case and spaces.
+ */
 const tokensOf = (sql: unknown): string[] =>
   (String(sql).match(TOKEN) ?? [])
     .filter((token) => !/^(?:--|\/\*)/.test(token))

@@ -139,7 +139,10 @@ class ThreadedLease implements SqliteLease {
     return this.#linkFor(this.#devices.get(root) ?? (await this.#lookUp(root)));
   }
 
-  /** Cached, because it only selects the thread and a swap must not wait for a `stat`. */
+  /**
+   * Finds a root's device. The answer is cached, because it only selects the thread and a swap must not wait for a
+   * `stat`.
+   */
   async #lookUp(root: string): Promise<number> {
     const device = await deviceOf(root);
     if (this.#devices.size >= REMEMBERED_ROOTS) this.#devices.clear();
@@ -161,7 +164,7 @@ class ThreadedLease implements SqliteLease {
   }
 }
 
-/** A missing root may go to any thread. */
+/** The device of a state root. A missing root gets 0, because any thread may handle it. */
 async function deviceOf(root: string): Promise<number> {
   try {
     return (await stat(root)).dev;

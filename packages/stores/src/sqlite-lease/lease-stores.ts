@@ -332,7 +332,9 @@ export class LeaseStores implements LeasePort {
   }
 }
 
-/** The stores were copied separately, so their rows may differ. */
+/**
+ * Gives all stores one epoch of at least `least`, and no holder. They were copied separately, so their rows may differ.
+ */
 function adoptRows(state: StateContract, connections: readonly LeaseConnection[], least: number): readonly LeaseRow[] {
   const found = connections.map((connection) => connection.row());
   const epoch = Math.max(
@@ -358,7 +360,10 @@ function heldBy(state: StateContract, id: string): Refusal {
   return refusal('store-busy', why, { detail: { heldBy: [...pids] } });
 }
 
-/** Planning compares the bindings of one fleet. The claims on disk reveal overlaps with other fleets (F20). */
+/**
+ * The refusal for a root inside another. Planning compares the bindings of one fleet. The claims on disk reveal
+ * overlaps with other fleets (F20).
+ */
 const overlapping = (state: StateContract, above: string): Outcome<never> =>
   refused(refusal('state-roots-overlap', `The data directory ${state.root} lies inside ${above}, which is claimed.`));
 

@@ -32,7 +32,7 @@ const markerSchema = z.object({
 });
 export type StateMarker = z.infer<typeof markerSchema>;
 
-/** `null` if there is none, or a malformed one. Throws if it cannot be read. */
+/** Reads a root's marker. Returns `null` if there is none, or a malformed one. Throws if it cannot be read. */
 export function readMarker(root: string): StateMarker | null {
   const bytes = readPlainFileSync(join(root, MARKER_FILE), { limitBytes: LARGEST_MARKER_BYTES });
   try {

@@ -6,7 +6,7 @@ import type { LeaseRow, SwapRequest } from '@idunn/authority';
  */
 export type SwapPosition = 'from' | 'revoked' | 'to' | 'elsewhere';
 
-/** Pure. A row that is already `to` is `to`, so a repeated swap changes nothing. */
+/** Tells where a row stands in a swap. A row that has arrived counts as `to`, so a repeated swap changes nothing. */
 export function placeOf(row: LeaseRow, stateId: string, { from, to }: SwapRequest): SwapPosition {
   if (row.stateId !== stateId) return 'elsewhere';
   if (row.epoch === to.epoch && row.activation === to.activation) return 'to';

@@ -31,7 +31,10 @@ interface LastLook {
   readonly isSettled: boolean;
 }
 
-/** The essential file is watched like a store, since a directory of files may well become empty. */
+/**
+ * The paths that the marker watches. The essential file is watched like a store, since a directory of files may well
+ * become empty.
+ */
 const watchedIn = ({ stores, essential }: StateContract): StateContract['stores'] =>
   essential === undefined ? stores : [...stores, { id: '', kind: 'files', path: essential }];
 

@@ -42,7 +42,7 @@ export function inspectRoot(root: string): Outcome<Owner> {
   return ok({ uid: status.uid, gid: status.gid });
 }
 
-/** The real path of a mapped drive, or of a link to one, begins with its server. */
+/** Detects a network share on Windows. The real path of a mapped drive, or of a link to one, begins with its server. */
 const shareOf = (root: string): string | null =>
   realpathSync.native(root).startsWith('\\\\') ? 'a network share' : null;
 

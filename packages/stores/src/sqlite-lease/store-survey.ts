@@ -10,9 +10,9 @@ const NAMES_LIMIT = 8;
 
 interface StoreSurvey {
   readonly exists: boolean;
-  /** Absent while the store has no content. */
+  /** What the marker should note about the store. It is absent while the store has no content. */
   readonly note?: StoreNote;
-  /** What happened to the content that it had. */
+  /** What has happened to the content that the store had. */
   readonly lack?: string;
   /** For a directory: its mount's identity, or that it is no mount point. */
   readonly place?: string;
@@ -35,8 +35,8 @@ export interface SurveyedRoot {
 }
 
 /**
- * Inode numbers are reused at once, so the birth time is included. Without birth times Node returns ctime instead. The
- * root reveals that case, because it has always changed since its creation.
+ * Identifies a file. Inode numbers are reused at once, so the birth time is included. Without birth times Node returns
+ * ctime instead. The root reveals that case, because it has always changed since its creation.
  */
 export const identityOf = (status: BigIntStats, root: BigIntStats): string =>
   root.birthtimeNs === root.ctimeNs ? `${status.ino}` : `${status.ino}:${status.birthtimeNs}`;
@@ -64,8 +64,8 @@ export function surveyStore(top: SurveyedRoot, store: StateStore, noted: StoreNo
 }
 
 /**
- * A program may delete its files and even recreate their directory, but it cannot mount or unmount. So files count as
- * lost only if a mount changed and all recorded names disappeared with it.
+ * Compares a file store with its note. A program may delete its files and even recreate their directory, but it cannot
+ * mount or unmount. So files count as lost only if a mount changed and all recorded names disappeared with it.
  */
 function surveyDirectory(path: string, status: BigIntStats, noted: StoreNote['directory']): StoreSurvey {
   const identity = `${status.ino}:${status.birthtimeNs}`;
@@ -97,7 +97,10 @@ function firstNames(path: string): string[] {
   return names;
 }
 
-/** Reads the mount table, because a bind mount has the same device number as its source. */
+/**
+ * Whether a path is a mount point. It reads the mount table, because a bind mount has the same device number as its
+ * source.
+ */
 function isMountPoint(path: string): boolean {
   if (ON_WINDOWS) return false;
   const real = realpathSync(path);

@@ -7,7 +7,10 @@ export const databaseFingerprintSchema = z.object({
 });
 export type DatabaseFingerprint = z.infer<typeof databaseFingerprintSchema>;
 
-/** No rollback resets a sequence. One that has advanced is harmless, and one that was set back is not. */
+/**
+ * Whether two fingerprints show the same data. A sequence may have advanced, because no rollback resets one, but it
+ * must not have been set back.
+ */
 export const isSameDatabase = (before: DatabaseFingerprint, after: DatabaseFingerprint): boolean =>
   before.digest === after.digest &&
   Object.entries(before.sequences).every(([id, position]) => {

@@ -52,7 +52,7 @@ export interface StoreSnapshot
 export interface LoadOrder extends RestoreRequest {
   /** The directory of the unpacked backup. */
   readonly unpacked: string;
-  /** A bare dump has none. */
+  /** The backup's manifest. A bare dump has none. */
   readonly manifest: BackupManifest | undefined;
 }
 

@@ -34,7 +34,10 @@ export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): 
   return ok({ ...findings, ...(servers.length > 0 && { unverified: true }), ...(parts && { parts }) });
 }
 
-/** `null` if the whole state must be copied. That is also the answer to any failure of the comparison. */
+/**
+ * Finds what has changed since the shared parts. Returns `null` if the whole state must be copied, as after any failure
+ * of the comparison.
+ */
 async function compareWithParts(
   { state: own, launch, work, shared, isRehearsed = false }: SnapshotOrder,
   context: CopyContext,

@@ -12,7 +12,10 @@ import type { RowCounts } from '../copy/copy-orders.ts';
 import type { DatabaseFingerprint } from './fingerprint.ts';
 import type { DatabaseLogins, StorePort } from './port.ts';
 
-/** A server also has logins, and swaps by itself. The files of a root are swapped with their lease, by its port. */
+/**
+ * A store in a database server. Unlike a root, it has logins and swaps its data by itself. The lease port swaps the
+ * files of a root.
+ */
 export interface ServerStorePort extends StorePort, DatabaseLogins {
   /** Describes a dump that the server's own tools wrote. `null` for any other file. */
   readDump(file: string, state: StateContract): Promise<Outcome<VerifiedBackup> | null>;
@@ -47,12 +50,12 @@ export interface ServerStorePort extends StorePort, DatabaseLogins {
   productOf(state: StateContract): Promise<Outcome<string>>;
   /** The remedy for a migration whose output shows a known fault, or `null`. */
   remedyFor(output: string, state: StateContract): string | null;
-  /** `directory` is private, and outlasts a crash. */
+  /** A grant's access to the live database. `directory` is private, and outlasts a crash. */
   migrationOf(grant: MigrationGrant, directory: string): ServerMigration;
   undoOf(state: StateContract): ServerUndo;
 }
 
-/** The server holds all progress of a restore, so each step can be repeated after a crash. */
+/** The steps of a restore in a server. The server holds all progress, so each step can be repeated after a crash. */
 export interface ServerRestore {
   /** Refuses while somebody's session would block the swap. */
   checkSessions(): Promise<Outcome<unknown>>;
@@ -60,7 +63,7 @@ export interface ServerRestore {
   hasClone(): Promise<Outcome<boolean>>;
   /** Puts the loaded data in place and raises the epoch, all or nothing. Every login must be locked out. */
   swap(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
-  /** In the place of `swap`, for a restore of only the files. */
+  /** Keeps the database as it is. A restore of only the files calls this instead of `swap`. */
   keep(row: Pick<LeaseRow, 'epoch' | 'stateSchema'>): Promise<Outcome<unknown>>;
   isSwapped(): Promise<Outcome<boolean>>;
   /** Drops the replaced data unless it is to be kept. Returns where it still is. */
@@ -85,7 +88,10 @@ export interface TrialDatabase {
   emptiedTables(): Promise<readonly string[]>;
   /** Refuses if a transaction of the live database has been open since the copy was made. */
   whyBusy(): Promise<Refusal | null>;
-  /** The returned function ends the programs' sessions, and tells whether they did `what` since this call. */
+  /**
+   * Begins to watch the copy. The returned function ends the programs' sessions, and tells whether they did `what`
+   * since this call.
+   */
   watch(what: 'writes' | 'writes-or-reads-left-out'): Promise<() => Promise<boolean>>;
   endSessions(): Promise<void>;
   /** Compares the schema with the one that was copied. */
@@ -117,7 +123,10 @@ export interface ServerMigration {
   open(): Promise<Outcome<'open'>>;
   /** True from before `open` until `forget`, also after a crash. */
   mayBeOpen(): boolean;
-  /** The server finishes a statement even after its program is gone, so only this ends a run (P2). */
+  /**
+   * Locks the login and ends its sessions. The server finishes a statement even after its program is gone, so only this
+   * ends a run (P2).
+   */
   lockOut(): Promise<Outcome<'locked-out'>>;
   /** Adds to a failure what it left in the database. */
   explain(end: MigrationEnd): Promise<MigrationEnd>;
@@ -130,7 +139,7 @@ export interface ServerUndo {
   outlook(): Promise<Outcome<UndoOutlook & { readonly prepareMs: number }>>;
   /** Stops what the server writes by itself, until the next grant. The backup follows, so it lacks no such write. */
   pauseWriters?(): Promise<Outcome<unknown>>;
-  /** These two need every login to be locked out. */
+  /** Makes the undo ready. This and `fingerprint` need every login to be locked out. */
   prepare(grant: string): Promise<Outcome<UndoOutlook>>;
   fingerprint(): Promise<Outcome<DatabaseFingerprint>>;
   /** Drops what `prepare` made for a grant, or for every grant. */

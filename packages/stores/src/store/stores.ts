@@ -6,7 +6,7 @@ import type { ServerStorePort } from './server-port.ts';
 /** The servers that a host can use. */
 export type ServerStores = Readonly<Partial<Record<ServerKind, ServerStorePort>>>;
 
-/** `null` for a state without a server. */
+/** The store of a state's server, or `null` for a state without a server. */
 export function serverFor(servers: ServerStores | undefined, state: StateContract): ServerStorePort | null {
   const kind = serverStoreOf(state)?.kind;
   const server = kind === undefined ? null : servers?.[kind];
@@ -14,7 +14,10 @@ export function serverFor(servers: ServerStores | undefined, state: StateContrac
   return server;
 }
 
-/** The server comes first, so that a backup has the uploads that its rows name. Every state has a root. */
+/**
+ * Lists the stores of a state. The server comes first, so that a backup has the uploads that its rows name. Every state
+ * has a root.
+ */
 export function storesFor(servers: ServerStores | undefined, state: StateContract): readonly StorePort[] {
   const server = serverFor(servers, state);
   return server === null ? [rootStore] : [server, rootStore];

@@ -1,7 +1,10 @@
 import { outputOf, type ProgramError } from '@idunn/kernel/programs';
 import { SIDE_FILES } from '@idunn/kernel/state-files';
 
-/** In a region, Idunn's own connection to a database may remove a side file at any time. */
+/**
+ * Syncs the paths, and ignores side files that have gone. In a region, Idunn's own connection to a database may remove
+ * one at any time.
+ */
 export async function syncRemaining(flags: readonly string[], paths: readonly string[]): Promise<void> {
   try {
     await outputOf('sync', [...flags, ...paths], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });

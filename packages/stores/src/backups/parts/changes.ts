@@ -26,7 +26,10 @@ export interface PartsOrders {
   readonly shared: string;
   /** A private directory, for the files that one step leaves to the next. */
   readonly work: string;
-  /** The backup is not kept, and may lie on another disk than the parts. Symbolic links then do. */
+  /**
+   * Set for a rehearsal's backup. It is not kept and may lie on another disk than the parts, so symbolic links to them
+   * are enough.
+   */
   readonly isRehearsed?: boolean;
 }
 

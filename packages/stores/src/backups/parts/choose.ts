@@ -4,7 +4,7 @@ import type { Stamp } from './shared.ts';
 const ENTRY_BYTES = 32_768;
 /** The files of a smaller state are quick to copy, so its backup stays one file. */
 const SHARED_FROM_BYTES = 16_777_216;
-/** Fewer changes go into each backup itself, until more have come. */
+/** The size from which changes get a shared part of their own. Until then, each backup holds them itself. */
 const PART_FROM_BYTES = 1_048_576;
 export const PARTS_LIMIT = 32;
 /** The longest step of a file's times: a tick of the kernel's clock, or a second where they have no fraction. */
@@ -18,9 +18,9 @@ export interface ScannedEntry {
 
 export interface PartUse<Part, Entry extends ScannedEntry> {
   readonly part: Part;
-  /** Of all that the part holds. */
+  /** The stamps of all entries that the part holds. */
   readonly stamps: readonly Stamp[];
-  /** The entries of the state that it holds as they are now. */
+  /** The entries of the state that the part holds as they are now. */
   readonly used: readonly Entry[];
 }
 

@@ -24,7 +24,7 @@ export const partManifestSchema = manifestSchema
   .pick({ takenAt: true, entries: true, contentBytes: true, holeBytes: true, digest: true })
   .extend({ schema: z.literal(PART_SCHEMA) });
 
-/** Newest first. Each entry of the backup comes from one part, and its parent from that or an earlier one. */
+/** The parts of a backup, newest first. Each entry comes from one part, and its parent from that or an earlier one. */
 export const partListSchema = z.array(
   z.object({ name: z.string().regex(/^[\w-]+\.tar\.gz$/), digest: z.string(), without: z.array(z.string()) }),
 );

@@ -74,7 +74,7 @@ function survey(state: ScannedState, parts: readonly SharedPart[]): { held: Held
   const [held, fresh]: [Held[], ScannedEntry[]] = [[], []];
   scan(state, {
     plain(path, stamp, name) {
-      // A later write could get the very ctime that lies in the future now.
+      // Skip a file whose ctime lies in the future, because a later write could get that same ctime.
       if (stamp[4] > clock.wallMs() + 1) return;
       const before = known.get(path);
       if (before !== undefined && looksAlike(stamp, before.entry[1])) held.push({ path, stamp, ...before });
@@ -106,7 +106,10 @@ async function differingOf(state: ScannedState, doubted: readonly Held[]): Promi
   return [...differing.values()];
 }
 
-/** After this, any write to one of the files gives it a new ctime. So bytes that are read later match their stamp. */
+/**
+ * Waits until any write to one of the files would give it a new ctime. Bytes that are read later then match their
+ * stamp.
+ */
 async function settle({ root, stores }: ScannedState, files: readonly ScannedEntry[]): Promise<void> {
   const waitMs = settledAtMs(files) - clock.wallMs();
   if (waitMs > 0) await new Promise<void>((resolve) => void systemTimers.after(waitMs, resolve));

@@ -26,7 +26,10 @@ export interface Visitor {
   other(path: string): void;
 }
 
-/** Where a backup keeps owners, they lie above the mode's sixteen bits. So a file with a new one is packed again. */
+/**
+ * Returns the function that stamps a file. If the backup keeps owners, the stamp has them above the mode's sixteen
+ * bits, so that a file with a new owner is packed again.
+ */
 export function stampsOf({ range }: ScannedState): (status: Stats) => Stamp {
   const inside = range && ownersInside(range.user);
   return (status) => {
@@ -38,7 +41,7 @@ export function stampsOf({ range }: ScannedState): (status: Stats) => Stamp {
   };
 }
 
-/** Whether the two would be restored alike, if their bytes are equal. */
+/** Whether two entries would be restored alike, if their bytes are equal. */
 export const looksAlike = (a: Stamp, b: Stamp): boolean => a[0] === b[0] && a[1] === b[1] && a[2] === b[2];
 
 export const isSame = (a: Stamp, b: Stamp): boolean => looksAlike(a, b) && a[3] === b[3] && a[4] === b[4];
@@ -97,7 +100,9 @@ export const fileStores = (stores: ScannedState['stores']): ScannedState['stores
 const isPlain = (status: Stats, directory: SyncPinned): boolean =>
   status.isFile() && status.nlink === 1 && (status.mode & SPECIAL_BITS) === 0 && status.dev === directory.status.dev;
 
-/** `null` if the directory cannot be read, or has a name that is not UTF-8. The copy says what is wrong. */
+/**
+ * Lists a directory. Returns `null` if it cannot be read, or has a name that is not UTF-8. The copy then reports that.
+ */
 function namesOf({ path }: SyncPinned): readonly string[] | null {
   try {
     const names = readdirSync(path);

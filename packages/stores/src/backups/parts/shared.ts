@@ -14,7 +14,7 @@ export type IndexEntry = readonly [path: string, stamp: Stamp, digest: string];
 /** A shared part. Its index is written last, so a part without one is unfinished. */
 export interface SharedPart {
   readonly name: string;
-  /** Rises with each new part. */
+  /** A number that rises with each new part. */
   readonly sequence: number;
   readonly digest: string;
   /** The archive's size and time after it was verified. */

@@ -62,7 +62,9 @@ class TrialCopier {
     this.#directories.set(path, original?.status);
   }
 
-  /** An undeclared database may be a user's upload. If SQLite cannot read it, it counts as a plain file. */
+  /**
+   * Copies one database. An undeclared one may be a user's upload, and counts as a plain file if SQLite cannot read it.
+   */
   async database(path: string, isDeclared: boolean): Promise<void> {
     const target = join(this.#orders.to, path);
     using directory = this.#databases.has(path) ? null : pinDirectory(this.#orders.from, dirname(path));
@@ -82,7 +84,7 @@ class TrialCopier {
     }
   }
 
-  /** Returns false if the database is left out. */
+  /** Copies a database whole, or only its small tables if it does not fit. Returns false if it is left out. */
   async #copyDatabase(name: string, path: string, bytes: number, isDeclared: boolean): Promise<boolean> {
     const [source, target] = [sourceAt(name, this.#orders), join(this.#orders.to, path)];
     const neededBytes = sharesBlocks(source, target) ? 0 : bytes;
@@ -135,7 +137,10 @@ class TrialCopier {
     if (!isWhole) this.#leftOut.push(`${store} had only some of its files`);
   }
 
-  /** An overlay keeps each file's owner, so the program could not write the files of another. */
+  /**
+   * Whether a store may lie under an overlay. An overlay keeps each file's owner, so the program must own the files to
+   * write them.
+   */
   #mayOverlay(store: string, { owners }: FilesSurvey): boolean {
     const { stores = [], owner = '' } = this.#trial.overlay ?? {};
     return stores.includes(store) && [...owners].every((one) => `${one}:`.startsWith(owner));

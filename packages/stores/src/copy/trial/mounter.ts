@@ -40,12 +40,12 @@ function mountAll({ copy, machine }: OverlayRequest): MounterAnswer {
   }
 }
 
-/** The store's directory in the copy is both the upper layer and the mount point. */
+/** Mounts the overlay of one store. The store's directory in the copy is both the upper layer and the mount point. */
 function mount({ path, live }: OverlaidCopy, { store, masked }: Overlay): void {
   const own = mkdtempSync(join(dirname(path), 'overlay-'));
   mask(own, masked);
   mkdirSync(join(own, 'work'));
-  // Pinned, because a program may have put a link at a store's path.
+  // The directories are pinned, because a program may have put a link at a store's path.
   using pins = new DisposableStack();
   const pinned = (root: string, name: string): SyncPinned['path'] => {
     const directory = pins.use(pinDirectory(root, name));

@@ -10,7 +10,7 @@ import { parseMounts } from '../../sqlite-lease/mounts.ts';
 import type { Overlay } from '../copy-orders.ts';
 
 const MOUNTER = new URL(import.meta.url.endsWith('.ts') ? './mounter.ts' : './mounter.js', import.meta.url);
-/** Both from util-linux. */
+/** Both programs come with util-linux. */
 const [UNSHARE, NSENTER] = ['/usr/bin/unshare', '/usr/bin/nsenter'];
 const MOUNTING_MS = 30_000;
 
@@ -39,7 +39,10 @@ export type ConfinedBy = 'sandbox' | 'manager' | 'nothing';
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** A manager takes mounts only from the machine's own namespace, where only root can make one. */
+/**
+ * Whether a program with this confinement can get overlays. A manager takes mounts only from the machine's own
+ * namespace, where only root can make one.
+ */
 export function mayOverlay(confinement: ConfinedBy): boolean {
   if (confinement !== 'manager') return confinement === 'sandbox';
   // Each namespace has its own mount ids. Without ptrace rights, even root cannot read /proc/1/ns/mnt.
@@ -112,7 +115,7 @@ export function mountsBelow(directory: string): readonly string[] {
   return points.filter((point) => point.startsWith(`${real}/`));
 }
 
-/** Unmounts what a mounter left that was killed together with its daemon. */
+/** Unmounts the overlays of a mounter that was killed together with its daemon. */
 export function unmountBelow(directory: string): void {
   if (isRoot()) for (const point of mountsBelow(directory)) libc()?.umount2(point, DETACH);
 }

@@ -17,7 +17,7 @@ interface SchemaEntry {
   readonly type: string;
   readonly name: string;
   readonly sql: string;
-  /** 0 for a view, a trigger and a virtual table. */
+  /** The entry's first page. It is 0 for a view, a trigger and a virtual table. */
   readonly rootpage: number;
 }
 
@@ -108,7 +108,7 @@ function largeTables(copy: DatabaseSync, tables: readonly SchemaEntry[], limitBy
   return large;
 }
 
-/** `octet_length` does not read a long value. Each row counts at least one byte. */
+/** Measures a table. `octet_length` does not read a long value. Each row counts at least one byte. */
 function bytesOf(copy: DatabaseSync, table: string): number {
   const sums = columnsOf(copy, table).map((column) => `ifnull(octet_length(${column}), 0)`);
   const rows = `SELECT ${sums.join(' + ')} + 1 AS size FROM live.${quoted(table)} LIMIT ${SMALL.rows + 1}`;
@@ -122,7 +122,7 @@ function copyRows(copy: DatabaseSync, table: string): void {
   copy.exec(`INSERT INTO main.${quoted(table)} (${columns}) SELECT ${columns} FROM live.${quoted(table)}`);
 }
 
-/** Without the generated columns. */
+/** The quoted names of a table's columns, without the generated ones. */
 const columnsOf = (copy: DatabaseSync, table: string): string[] =>
   namesOf(copy, `SELECT name FROM pragma_table_info(?, 'live')`, table).map(quoted);
 

@@ -16,7 +16,7 @@ export interface FilesSurvey {
   readonly isLarge: boolean;
   /** The owners of the first entries, each as `UID:GID`. */
   readonly owners: ReadonlySet<string>;
-  /** Relative to the top. In a large directory, those that lie deep may be missing. */
+  /** The paths of the databases, relative to the store. In a large directory, those that lie deep may be missing. */
   readonly databases: readonly string[];
 }
 

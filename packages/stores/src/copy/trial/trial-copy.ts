@@ -15,7 +15,7 @@ import { type ConfinedBy, mayOverlay, mountsBelow, type OverlaidCopy, unmountBel
 
 /** The file systems that can share blocks, by the magic of statfs(2): XFS, Btrfs, ZFS and bcachefs. */
 const SHARING = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
-/** Beside a state root, for the copies that share its blocks. */
+/** The name of the directory beside a state root that holds the copies which share its blocks. */
 const BESIDE = '.idunn-rehearsals';
 /** A link to such a copy. It is made first, so that the next daemon finds the copy (I6). */
 const LINK = 'elsewhere';
@@ -111,7 +111,10 @@ function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pic
   return { overlay: { stores: plain.map(({ path }) => path), owner } };
 }
 
-/** Blocks are shared only within one file system. So the copy lies beside a state that has such a disk of its own. */
+/**
+ * Chooses the directory for a copy. Blocks are shared only within one file system, so the copy lies beside a state that
+ * has such a disk of its own.
+ */
 async function placeFor({ directory, state }: TrialRequest): Promise<string> {
   await makeDirectory(directory);
   for (const passed of [dirname(directory), directory]) await letPass(passed);
@@ -123,7 +126,7 @@ async function placeFor({ directory, state }: TrialRequest): Promise<string> {
   return place;
 }
 
-/** Throws if Idunn cannot write there. */
+/** The parent of the state root if the copy should lie there, or else `null`. Throws if Idunn cannot write there. */
 async function sharingParentOf(stateRoot: string, directory: string): Promise<string | null> {
   const root = await realpath(stateRoot);
   if (!SHARING.has((await statfs(root)).type >>> 0)) return null;

@@ -8,7 +8,7 @@ import type { DumpColumn } from './values.ts';
 
 const PROBE = '`idunn$probe`';
 const MEMBERS = new RegExp(String.raw`(?<=^(?:enum|set)\()(?:${STRING},?)+`);
-/** The first group is what lies before a constant default. */
+/** Finds a column's constant default. The first group is the text before it. */
 const DEFAULT = new RegExp(String.raw`^((?:${STRING}|[^'])*? DEFAULT )(${STRING}|0x[\dA-F]+|-?\d[\d.e+-]*)`);
 
 const hexLiteral = (value: Buffer | null | undefined): string => `x'${value?.toString('hex') ?? ''}'`;
@@ -51,7 +51,7 @@ async function exactDefault(source: DumpSource, table: string, column: DumpColum
   return `_${column.charset ?? 'binary'} ${hexLiteral(bytes)}`;
 }
 
-/** Reads the default from the table itself, because a copy of the column has the rounded one too. */
+/** Reads the exact default of a FLOAT from the table itself, because a copy of the column has the rounded one too. */
 async function floatDefault(source: DumpSource, table: string, column: string): Promise<string | undefined> {
   const [digits] = await firstRow(source, `SELECT DEFAULT(${column}) * 1e0 FROM ${table} LIMIT 1`);
   if (digits) return digits;

@@ -8,11 +8,11 @@ import { doubleLiteral, stringLiteral } from '../text.ts';
 
 /** The text of a value shows these types. */
 const PLAIN = "'OBJECT', 'ARRAY', 'STRING', 'INTEGER', 'DOUBLE', 'BOOLEAN', 'NULL'";
-/** The parser makes a larger integer unsigned. */
+/** The largest integer that MySQL's JSON parser keeps signed. */
 const LARGEST_SIGNED = 2 ** 32 - 1;
-/** The parser reads a double exactly if it is shorter, and has no exponent. */
+/** The parser reads a double exactly if it has fewer characters than this, and no exponent. */
 const LONG_NUMBER = 17;
-/** A document without such a number needs no closer look. */
+/** Matches a number that the parser may change. A document without one needs no closer look. */
 const DOUBTFUL_NUMBER = /(?:^|[ [])-?(?:[\d.]{10}|[\d.]+e)/;
 /** How the server prints a `VARBINARY`. The other binary types have no literal. */
 const VARBINARY = 'base64:type15:';
@@ -25,7 +25,7 @@ type DocumentTypes = readonly [root: ListedTypes, members: ListedTypes, elements
 
 interface JsonValue {
   readonly path: string;
-  /** Only the opening bracket for an object or an array. */
+  /** The value's text. For an object or an array, it is only the opening bracket. */
   readonly text: string;
 }
 
@@ -66,7 +66,7 @@ function misreadNumber(text: string): string | null {
   return text.length >= LONG_NUMBER || text.includes('e') ? doubleLiteral(text) : null;
 }
 
-/** `null` if SQL cannot write this value. */
+/** The SQL literal for a JSON value of this type, or `null` if SQL cannot write it. */
 function typedLiteral(type: string, text: string): string | null {
   if (type === 'UNSIGNED INTEGER') return `CAST(${text} AS UNSIGNED)`;
   if (type === 'DECIMAL') return text.includes('.') ? text : `CAST(${text} AS DECIMAL(65))`;

@@ -52,7 +52,10 @@ function periodOf(source: DumpSource, table: string, all: readonly DumpColumn[])
   return null;
 }
 
-/** A load computes each generated column anew, in UTC. The stored value may stem from another time zone. */
+/**
+ * Notes the generated columns that a load would change. A load computes them anew in UTC, but the stored values may
+ * stem from another time zone.
+ */
 async function checkGenerated(source: DumpSource, table: string, all: readonly DumpColumn[]): Promise<void> {
   const zoned = ['unixtime(', ...all.flatMap(({ name, type }) => (type === 'timestamp' ? quote(name) : []))];
   for (const { name, generated, extra } of all) {

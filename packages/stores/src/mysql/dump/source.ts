@@ -21,7 +21,10 @@ export interface DumpSource {
   readonly inexact: Inexact[];
 }
 
-/** No setting of the server may shorten a dump, end it early, or change how it prints a value. */
+/**
+ * The settings of a dump's session. No setting of the server may shorten a dump, end it early, or change how it prints
+ * a value.
+ */
 const SETTINGS = `SET sql_mode = '', time_zone = '+00:00', sql_quote_show_create = 1, sql_big_selects = 1,
   sql_select_limit = 18446744073709551615, net_write_timeout = 3600, wait_timeout = 3600
   /*!80000 , max_execution_time = 0 */ /*M! , max_statement_time = 0 */`;

@@ -3,7 +3,10 @@ import { pausedEvents } from '../events.ts';
 import { fromBytes, stringLiteral, toBytes } from '../text.ts';
 import { type DumpSource, firstRow } from './source.ts';
 
-/** A package comes before its body, and the triggers of a table in the order in which they fire. */
+/**
+ * The queries that list stored programs. A package comes before its body, and the triggers of a table in the order in
+ * which they fire.
+ */
 const LISTS = {
   routines: `SELECT ROUTINE_TYPE AS kind, ROUTINE_NAME AS name FROM information_schema.ROUTINES
     WHERE ROUTINE_SCHEMA = ? ORDER BY 1, 2`,
@@ -37,16 +40,22 @@ export async function* programsOf(
   }
 }
 
-/** The server prints the head of a program in UTF-8, and the rest as its client sent it. */
+/**
+ * Converts the head of a stored program to its client's character set. The server prints the head in UTF-8, and the
+ * rest as the client sent it.
+ */
 async function inCharset(source: DumpSource, statement: string, kind: string, charset: string): Promise<string> {
   const [head = ''] = /^.*?(?:[`"]\(| FOR EACH ROW | DO )/.exec(statement) ?? [];
-  // MariaDB does that only for an event.
+  // MariaDB mixes the two character sets only in an event.
   if (charset.startsWith('utf8') || (source.isMariadb && kind !== 'EVENT')) return statement;
   const [converted] = await firstRow(source, `SELECT CONVERT(${stringLiteral(fromBytes(head))} USING ${charset})`);
   return `${converted}${statement.slice(head.length)}`;
 }
 
-/** The server would drop a one-time event that came due during the pause, without running it. */
+/**
+ * Enables a paused event in its statement. A one-time event that came due during the pause gets a new time, because the
+ * server would drop it without running it.
+ */
 const resumed = (event: string): string =>
   event
     .replace(/(?<=ON SCHEDULE AT )'[^']+'/, 'GREATEST(TIMESTAMP $&, NOW() + INTERVAL 2 SECOND)')

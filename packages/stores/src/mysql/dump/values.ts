@@ -7,7 +7,7 @@ export type ValueKind = 'number' | 'float' | 'double' | 'choice' | 'text' | 'byt
 
 export interface DumpColumn {
   readonly name: string;
-  /** Without its length or members, such as `varchar`. */
+  /** The column's type without its length or members, such as `varchar`. */
   readonly type: string;
   readonly kind: ValueKind;
   readonly charset: string | null;
@@ -29,7 +29,7 @@ function kindOf({ type, charset }: Omit<DumpColumn, 'kind'>, isMariadb: boolean)
   return charset?.startsWith('utf8') || /^(?:date|time|inet|uuid)/.test(type) ? 'text' : 'bytes';
 }
 
-/** Includes the invisible ones. */
+/** Lists a table's columns, including the invisible ones. */
 export async function columnsOf(
   { session, name, isMariadb }: DumpSource,
   table: string,

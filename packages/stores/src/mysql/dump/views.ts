@@ -11,9 +11,12 @@ interface View {
   readonly definition: string;
 }
 
-/** A table, column or function is gone or ambiguous, takes other arguments, or has a collation that no longer fits. */
+/**
+ * The errors of a broken view. A table, column or function is gone or ambiguous, takes other arguments, or has a
+ * collation that no longer fits.
+ */
 const BROKEN = [1052, 1054, 1146, 1176, 1191, 1267, 1270, 1271, 1305, 1318, 1356, 1462];
-/** The view's definer is gone. A load gives it a new one. */
+/** The errors of a view whose definer is gone. A load gives it a new one. */
 const NO_DEFINER = [1045, 1449];
 const MISSING = '`idunn$missing`';
 const KEPT_DEFINITION = new RegExp(`(${STRING}) AS \`idunn\\$definition\``);
@@ -42,7 +45,7 @@ export async function brokenViews(db: Database): Promise<readonly string[]> {
   return broken;
 }
 
-/** Each view comes after those that it reads. */
+/** Sorts the views, so that each comes after those that it reads. */
 function inOrder(views: readonly View[]): readonly View[] {
   const waiting = new Map(views.map((view) => [view.name, view]));
   function take(name: string): readonly View[] {
@@ -69,8 +72,8 @@ export async function* viewsOf(source: DumpSource, broken: readonly string[]): A
 }
 
 /**
- * The server refuses to create a broken view. This one has its name, fails with the same error, and holds its
- * definition as a text. So a later migration can alter, replace or drop it.
+ * The statements for a view that stands in for a broken one, which the server refuses to create. It has the same name,
+ * fails with the same error, and holds the definition as a text. So a later migration can alter, replace or drop it.
  */
 function placeholderFor({ name, definition }: View): readonly string[] {
   const text = KEPT_DEFINITION.exec(definition)?.[1] ?? stringLiteral(definition);

@@ -225,7 +225,7 @@ const OF_MYSQL = {
   },
 };
 
-/** For the database `shop`. */
+/** The situations that the store's contract tests in the database `shop`. */
 export function mysqlSituations({ product, major }: TestedMysql): Situations {
   const own = product === 'MariaDB' ? MARIADB_TYPES : major >= 9 ? MYSQL_9_TYPES : [];
   return {

@@ -4,7 +4,7 @@ import { parseUrl } from '../url.ts';
 
 /** A connection whose strings hold one byte in each character, in whatever encoding the script has set. */
 export interface ByteSession extends Disposable {
-  /** Throws `SqlError`, also for a GRANT or REVOKE that the server only warns has done nothing. */
+  /** Runs a statement. Throws `SqlError`, also for a GRANT or REVOKE that the server only warns has done nothing. */
   run(text: string, rows?: AsyncIterable<string> | Iterable<string>): Promise<void>;
   /** The values of a query with one column. */
   ask(query: string): Promise<readonly string[]>;

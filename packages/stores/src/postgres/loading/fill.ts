@@ -20,7 +20,10 @@ export interface NewDatabase {
   readonly owner: string;
   /** A login that acts as the owner, and has no other privilege. */
   readonly loader: string;
-  /** Creates the extensions that the owner may not, as a hosted server allows. It runs no text of the dump. */
+  /**
+   * The login that creates the extensions which the owner may not, as a hosted server allows. It runs no text of the
+   * dump.
+   */
   readonly admin?: string;
   /** Whether the database takes its own privileges from the dump, too. */
   readonly takesAccess: boolean;
@@ -30,20 +33,23 @@ export interface NewDatabase {
 }
 
 export interface Filled {
-  /** Each names what did not come back as it was. */
+  /** Each warning names something that did not come back as it was. */
   readonly warnings: readonly string[];
   /** The rows of extensions, the owners and the privileges, if the loader was denied any of them. */
   readonly denied: readonly { readonly text: string; readonly rows?: readonly string[] }[];
 }
 
-/** The swap's commit makes the load durable. */
+/**
+ * The settings of a load's session. Its commits need not wait for the disk, because the swap's commit makes them
+ * durable.
+ */
 const SESSION = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
   SET idle_session_timeout = 0; SET synchronous_commit = off; SET client_min_messages = warning;
   SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'`;
 /** A bare COMMIT would silently roll back a transaction in which a statement has failed. */
 const COMMIT = 'SELECT; COMMIT';
 
-/** What concerns the old server or session. `DROP DATABASE` would even hit the live database. */
+/** The statements that concern the old server or session. `DROP DATABASE` would even hit the live database. */
 const SKIPPED = anyOf(
   '\\\\',
   '(?:CREATE|ALTER|DROP) (?:DATABASE|ROLE|GROUP|USER(?! MAPPING)|TABLESPACE|SYSTEM)\\b',
@@ -51,20 +57,23 @@ const SKIPPED = anyOf(
   '(?:RE)?SET (?:SESSION AUTHORIZATION|ROLE\\b|\\w+_timeout|client_min_messages|default_tablespace|default_with_oids)',
   'SELECT \\* FROM pg_catalog.pg_restore_\\w+_stats',
 );
-/** The last one stands in for a view whose rule is dropped. */
+/** The statements of `pg_dump --clean`. The last one stands in for a view whose rule is dropped. */
 const CLEANING = anyOf(
   'DROP ',
   "ALTER (?:FOREIGN )?TABLE [^(']*\\sDROP ",
   'SELECT pg_catalog.lo_unlink',
   'CREATE OR REPLACE VIEW \\S+ AS SELECT NULL::',
 );
-/** These hold no rows of the program and guard none, so the data comes back without them. */
+/**
+ * The statements that may fail. Their objects neither hold nor guard rows of the program, so the data comes back
+ * without them.
+ */
 const DISPENSABLE = anyOf(
   '(?:CREATE|ALTER) (?:EVENT TRIGGER|PUBLICATION|SERVER|FOREIGN|USER MAPPING|CAST|TRANSFORM|OPERATOR (?:CLASS|FAMILY))',
   'CREATE (?:OR REPLACE )?(?:TRUSTED )?(?:PROCEDURAL )?LANGUAGE',
   'COMMENT |SECURITY LABEL |SET session_replication_role',
 );
-/** People set the first to stop the writes before they dump. */
+/** The settings that a load never takes over. People set the first to stop the writes before they dump. */
 const NEVER_SET = /^"?(?:default_transaction_read_only|role|session_authorization)"?$/i;
 
 const UNFILLED = 'These materialized views are empty, because their queries fail';
@@ -77,7 +86,7 @@ const UNCHECKED = 'Some rows fail these checks, which are now NOT VALID and hold
 export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome<Filled>> {
   const losses = new Losses();
   const grantees = await applySettings(dump.outline, to, losses);
-  // A new session, which has those settings.
+  // Only a new session gets the settings that were just applied.
   using session = await openByteSession(to.loader, to.signal);
   await session.run(SESSION);
   const load = new Load(session, to, grantees, losses);
@@ -97,7 +106,10 @@ export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome
   return ok({ warnings: losses.warnings(), denied });
 }
 
-/** The settings of an imported owner were those of the program, and so become the database's. */
+/**
+ * Gives the new database the dump's settings. Those of an imported owner were the program's, and so become the
+ * database's.
+ */
 async function applySettings(outline: Outline, to: NewDatabase, losses: Losses): Promise<Grantees> {
   using session = await openByteSession(to.loader, to.signal);
   const grantees = new Grantees(outline, to.owner, await session.ask('SELECT rolname FROM pg_roles'));
@@ -197,7 +209,10 @@ class Load {
     this.#losses.add('Idunn could not create these, so they were left out', nameOf(statement));
   }
 
-  /** Checks and generated columns run during a COPY, which cannot be tried twice. */
+  /**
+   * Loads a table's rows, with the wide search path at once. Checks and generated columns run during a COPY, which
+   * cannot be tried twice.
+   */
   async #copy(text: string, rows: AsyncIterable<string>): Promise<void> {
     await this.#session.run(`${WIDE_PATH}; ${text}`, rows).catch(
       ifAnswered(async (error) => {
@@ -248,6 +263,6 @@ class Load {
   }
 }
 
-/** Never the whole statement, which may hold rows or a password. */
+/** Names a statement for a message. It never shows all of it, because it may hold rows or a password. */
 const nameOf = ({ entry, text }: Statement, shown = (bytes: string): string => bytes): string =>
   shown(entry ? entry.replace(' - ', ' ').trim() : (/^(?:[^\s'(]+\s*){1,4}/.exec(text)?.[0].trim() ?? ''));

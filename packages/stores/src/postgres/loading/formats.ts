@@ -4,9 +4,9 @@ import type { Programs } from '../programs.ts';
 
 /** A file that holds what `pg_dump` or `pg_dumpall` wrote, or other SQL. */
 export interface DumpFile {
-  /** In the custom or the tar format, which only `pg_restore` reads. */
+  /** Whether the dump has the custom or the tar format, which only `pg_restore` reads. */
   readonly isArchive: boolean;
-  /** Reads it anew, unpacked. */
+  /** Reads the dump from its start, unpacked. */
   open(): DumpBytes;
 }
 

@@ -31,7 +31,7 @@ export interface LateCheck {
 }
 
 const SEPARATOR = '\x01';
-/** Those that call a function of the program, or read the clock. */
+/** Lists the check constraints that call a function of the program, or read the clock. */
 const CHECKS = String.raw`SELECT concat_ws(chr(1), format('%I of %s', conname, conrelid::regclass),
     format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname),
     format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(k.oid)),

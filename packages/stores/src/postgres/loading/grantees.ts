@@ -57,7 +57,10 @@ export class Grantees {
     return kept.length === 0 ? null : `${this.#withCreator(head, roles)}${kept.join(', ')}${tail}`;
   }
 
-  /** The defaults of a role that created nothing come to cover the owner's objects only if they are stricter. */
+  /**
+   * In an import, gives the owner the default privileges of the role that created the objects. Those of any other role
+   * are taken over only if they are stricter.
+   */
   #withCreator(head: string, roles: string): string {
     const { owner, objectOwners } = this.#outline;
     return head.replace(DEFAULTS, (whole, name: string) => {

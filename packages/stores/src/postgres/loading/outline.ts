@@ -2,12 +2,12 @@ import { NAME, readable, type Statement, unquoted } from './script.ts';
 
 /** What a script says about one of its databases. Names and statements are bytes, as in the script. */
 export interface Outline {
-  /** `null` if the script does not say, as a plain dump without `--create`. */
+  /** The database's name. It is `null` if the script does not say, as in a plain dump without `--create`. */
   name: string | null;
   owner: string | null;
   /** The options of its `CREATE DATABASE` that decide encoding and locale, by name. */
   origin: Readonly<Record<string, string>>;
-  /** Each value is SQL. With a role, it is a setting of that role's sessions. */
+  /** The database's settings, whose values are SQL. One with a role applies to that role's sessions. */
   readonly settings: { readonly role: string | null; readonly name: string; readonly value: string }[];
   readonly objectOwners: Set<string>;
   readonly schemas: string[];
@@ -28,7 +28,7 @@ const SETTING = pattern(String.raw`^ALTER (?:ROLE (@) )?(?:(?:IN )?DATABASE (@) 
 export const OWNER_TO: RegExp = pattern('^ALTER (.*[^,\\s]) OWNER TO (@)$');
 export const EXTENSION: RegExp = pattern('^CREATE EXTENSION (?:IF NOT EXISTS )?(@)(?: (?:WITH )?SCHEMA (@))?');
 const ORIGIN = /\b(ENCODING|LOCALE_PROVIDER|(?:ICU_|BUILTIN_)?LOCALE|LC_COLLATE|LC_CTYPE|ICU_RULES) = ('[^'\\]*'|\w+)/g;
-/** These only steer psql itself. */
+/** The meta-commands that only steer psql itself. */
 const HARMLESS = /^\\(?:(?:un)?restrict|encoding|echo|set\s+ON_ERROR_STOP|timing)\b/;
 
 /** The database to which a statement turns, if it is a `\connect`. */

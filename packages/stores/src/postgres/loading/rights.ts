@@ -5,7 +5,7 @@ import { ifAnswered, type Losses, UNDEFINED } from './losses.ts';
 import { OWNER_TO } from './outline.ts';
 import { anyOf, NAME, unquoted } from './script.ts';
 
-/** These give whoever may use them the rights of their owner. */
+/** The statements whose objects give their users the rights of their owner. */
 const ACTS_AS_OWNER = anyOf('CREATE (?:MATERIALIZED )?VIEW ', 'CREATE (?:FUNCTION|PROCEDURE) .*\\sSECURITY DEFINER\\s');
 const PRIVILEGE = anyOf('(?:GRANT|REVOKE) .*\\sON\\s', 'ALTER DEFAULT PRIVILEGES');
 const ON_DATABASE = new RegExp(`^((?:GRANT|REVOKE) [A-Z, ]+ ON DATABASE )(${NAME})`);
@@ -49,7 +49,10 @@ export class Rights {
     return true;
   }
 
-  /** Also returns the statements by which a superuser could give a copy the rights of its original. */
+  /**
+   * Applies the deferred owners and privileges. Also returns the statements by which a superuser could give a copy the
+   * rights of its original.
+   */
   async apply(hasLeftOut: boolean): Promise<{ readonly isDenied: boolean; readonly statements: readonly string[] }> {
     const owners = this.#owners.filter((text) => {
       const role = unquoted(OWNER_TO.exec(text)?.[2] ?? '');
@@ -80,7 +83,10 @@ export class Rights {
     return { isDenied, statements: [...reopened, ...rights] };
   }
 
-  /** With the database's owner in place of its own, a view or function might show more than it did. */
+  /**
+   * Closes a view or function to other roles. With the database's owner in place of its own, it might show more than it
+   * did.
+   */
   async #close(ownerStatement: string, closed: Set<string>): Promise<void> {
     if (!this.#actors.has(ownerStatement)) return;
     const object = (OWNER_TO.exec(ownerStatement)?.[1] ?? '').replace(/^(?:MATERIALIZED )?VIEW /, 'TABLE ');

@@ -2,7 +2,7 @@
 // itself tells the server its encoding.
 
 export interface Statement {
-  /** Without its semicolon. A meta-command begins with a backslash. */
+  /** The statement without its semicolon. A meta-command begins with a backslash. */
   readonly text: string;
   /** `pg_dump`'s heading, as `KIND SCHEMA NAME `. It is empty before the first one, and `null` in other SQL. */
   readonly entry: string | null;
@@ -25,7 +25,7 @@ const BANNER = /^-- PostgreSQL database (?:cluster )?dump( complete)?\n/;
 const END_OF_ROWS = '\n\\.\n';
 const cutOff = (): Error => new Error('the file ends too early, so a part of the dump is missing');
 
-/** Throws if the script was cut off. */
+/** Yields the statements of a script. Throws if the script was cut off. */
 export async function* statementsOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<Statement> {
   await using texts = textsOf(chunks);
   const input = new Input(texts);
@@ -85,7 +85,7 @@ class Input {
     return line + this.#take(this.#rest.indexOf('\n') + 1);
   }
 
-  /** Yields large pieces, whatever the length of a row. */
+  /** Yields the data of a COPY in large pieces, whatever the length of a row. */
   async *rows(): AsyncGenerator<string> {
     while (this.isInRows) {
       const end = (this.#before + this.#rest).indexOf(END_OF_ROWS);

@@ -8,16 +8,19 @@ const POLL_MS = 5;
 const END_SESSIONS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
   WHERE datname = current_database() AND pid <> pg_backend_pid()`;
 
-/** Every write takes a transaction id. Reads and advisory locks take none. */
+/** Reads the next transaction id. Every write takes one, and reads and advisory locks take none. */
 const NEXT_TRANSACTION = 'SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS id';
 
-/** Knex and Liquibase take a lock by changing a row, and change it back. */
+/** Reads the lock tables of migration tools. Knex and Liquibase take a lock by changing a row, and change it back. */
 const LOCK_TABLES = `SELECT oid::regclass::text AS name,
     query_to_xml('TABLE ' || oid::regclass, true, false, '')::text AS rows
   FROM pg_class WHERE oid >= 16384 AND relkind = 'r' AND relname ~* '(migrations?_?|changelog)lock$' ORDER BY 1`;
 const SEQUENCES = 'SELECT last_value FROM pg_sequences ORDER BY schemaname, sequencename';
 
-/** The statistics of the shared catalogs are not reset with those of a database. */
+/**
+ * Lists the tables that were read or written. It skips the shared catalogs, whose statistics are not reset with a
+ * database's.
+ */
 const USED = `SELECT relid::regclass::text AS name, n_tup_ins + n_tup_upd + n_tup_del > 0 AS "isWritten"
   FROM pg_stat_all_tables JOIN pg_class c ON c.oid = relid
   WHERE NOT relisshared AND seq_scan + coalesce(idx_scan, 0) + n_tup_ins + n_tup_upd + n_tup_del > 0`;

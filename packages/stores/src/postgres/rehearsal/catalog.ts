@@ -1,7 +1,7 @@
 import { type Catalog, catalogSchema } from '../../server/catalog.ts';
 import type { Session } from '../port.ts';
 
-/** The object is the program's: not built in, not temporary, and no part of an extension. */
+/** An SQL condition that an object is the program's: not built in, not temporary, and no part of an extension. */
 const isOwn = (alias: string, namespace: string): string => `${alias}.oid >= 16384
   AND ${namespace}::regnamespace::text !~ '^pg_'
   AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = ${alias}.tableoid AND objid = ${alias}.oid AND deptype = 'e')`;
@@ -29,7 +29,7 @@ const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(c.oid) AS defi
   FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = r.oid AND indisunique AND r.relkind <> 'm'
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = r.oid AND conindid = indexrelid AND contype <> 'f')`;
 
-/** A program uses a partition through its parent, so partitions may come and go. */
+/** Lists tables and views, but no partitions. A program uses those through their parent, so they may come and go. */
 const TABLES = `SELECT r.oid::regclass::text AS name, ${list(COLUMNS)} AS columns, ${list(CONSTRAINTS)} AS constraints,
     CASE WHEN relkind IN ('v', 'm') THEN 'view' ELSE 'table' END AS kind
   FROM relation r WHERE relkind IN ('r', 'p', 'f', 'v', 'm') AND NOT relispartition`;
@@ -53,7 +53,10 @@ const CATALOG = `WITH relation AS (
   SELECT 'idunn.postgres-catalog/v1' AS schema, ${list(TABLES)} AS tables, ${list(ENUMS)} AS enums,
     ${list(OTHERS)} AS others`;
 
-/** Names in the schema `public` are given without it. Leaves the session with only `pg_catalog` on its search path. */
+/**
+ * Reads a database's schema. Names in the schema `public` are given without it. Leaves the session with only
+ * `pg_catalog` on its search path.
+ */
 export async function readCatalog(session: Session): Promise<Catalog> {
   // On any other path, a function of the program could run with Idunn's rights.
   const [row] = await session.query(`SET search_path = pg_catalog; SET jit = off; ${CATALOG}`);

@@ -17,13 +17,13 @@ import { LARGE_OBJECTS } from './survey.ts';
 export interface DatabaseCopy extends EmptyDatabase {
   readonly source: SourceDatabase;
   readonly selection: Selection<SizedTable, ForeignKey>;
-  /** For the programs. */
+  /** How the programs reach the copy. */
   readonly access: DatabaseAccess;
   readonly superuserUrl: string;
   readonly copyMs: number;
 }
 
-/** It holds the password of a live server (P5). */
+/** A user mapping is never copied, because it holds the password of a live server (P5). */
 const NEVER_COPIED = 'USER MAPPING ';
 
 /** Runs `work` on a new copy, and deletes the copy. Throws if the server, the dump or the load fails. */

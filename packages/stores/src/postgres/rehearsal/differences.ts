@@ -1,7 +1,7 @@
 import { inSession } from '../connection.ts';
 import type { DatabaseCopy } from './copy.ts';
 
-/** Idunn's own setting makes a login act as the owner. */
+/** Lists the settings of roles, except Idunn's own, which makes a login act as the owner. */
 const ROLE_SETTINGS = `SELECT DISTINCT split_part(setting, '=', 1) AS name
   FROM pg_db_role_setting, unnest(setconfig) setting WHERE setrole <> 0 AND setting !~ '^role=' ORDER BY 1`;
 

@@ -18,7 +18,10 @@ export interface EmptyDatabase {
 
 type Template = Pick<SourceDatabase, 'database' | 'roles' | 'rights' | 'extensions' | 'encoding' | 'locale' | 'major'>;
 
-/** For a trial, which may come before there is a live server. So it takes the newest version that is installed. */
+/**
+ * Provides an empty database for a trial. There may be no live server yet, so it takes the newest version that is
+ * installed.
+ */
 export async function withEmptyDatabase<T>(
   { temporary, path }: DatabaseDeps,
   state: StateContract,
@@ -61,7 +64,10 @@ export async function createDatabase(server: TemporaryServer, source: Template):
 
 const COPY_SETTINGS = `INSERT INTO pg_db_role_setting SELECT oid, 0, $2::text[] FROM pg_database WHERE datname = $1`;
 
-/** Comes after the load, which must do without the settings that only a superuser can make. */
+/**
+ * Gives the copy the live database's settings. Call it after the load, which must do without those that only a
+ * superuser can make.
+ */
 export function copySettings(
   server: TemporaryServer,
   { database, databaseSettings }: SourceDatabase,
@@ -75,7 +81,7 @@ export function copySettings(
 
 const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 
-/** Returns a warning if this machine lacks the locale. */
+/** Creates the database with the live one's locale. Returns a warning if this machine lacks that. */
 async function createWithLocale(
   session: Session,
   { database, encoding, locale }: Template,

@@ -65,7 +65,10 @@ export async function sourceOf(
   });
 }
 
-/** A new database gets the extensions of `template1`, unless `provision` takes another template for the encoding. */
+/**
+ * What the database will hold once it is created. A new database gets the extensions of `template1`, unless `provision`
+ * takes another template for the encoding.
+ */
 async function firstContents(servers: PostgresServers, state: StateContract): Promise<DatabaseContents> {
   const url = await servers.adminUrl(state, 'template1');
   const survey = async (session: Session): Promise<DatabaseContents['extensions']> =>

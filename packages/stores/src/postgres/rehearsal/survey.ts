@@ -5,12 +5,12 @@ import { encodingOption } from '../provision.ts';
 /** What a copy takes over from the live server. */
 export interface ServerSurvey {
   readonly major: number;
-  /** False before the first deployment. */
+  /** Whether the database exists. It does not before the first deployment. */
   readonly exists: boolean;
   readonly encoding: string;
   /** The database's row of `pg_database`, whose columns differ by version. */
   readonly locale: Readonly<Record<string, string | null>>;
-  /** Policies and migrations may name any role. */
+  /** The names of the server's roles. Policies and migrations may name any of them. */
   readonly roles: readonly string[];
   /** The statements that give those roles their memberships and attributes. */
   readonly rights: readonly string[];
@@ -25,7 +25,7 @@ export interface SizedTable {
   readonly name: string;
   /** The relations that hold its rows. */
   readonly parts: readonly string[];
-  /** Without indexes, so an empty table has none. */
+  /** The table's size without its indexes, so that an empty table has 0. */
   readonly bytes: number;
   /** False if row security hides rows even from the owner. */
   readonly isReadable: boolean;
@@ -49,7 +49,7 @@ export interface DatabaseContents {
   readonly views: readonly { readonly name: string }[];
   /** `isOwners`: the database's owner created it, and no administrator. */
   readonly extensions: readonly { readonly name: string; readonly schema: string; readonly isOwners: boolean }[];
-  /** `pg_dump` leaves these out, so a copy lacks them. */
+  /** The invalid indexes. `pg_dump` leaves these out, so a copy lacks them. */
   readonly invalidIndexes: readonly string[];
 }
 
@@ -67,7 +67,10 @@ const SETTINGS =
   'search_path|timezone|datestyle|intervalstyle|default_text_search_config|bytea_output|row_security|' +
   'standard_conforming_strings|default_transaction_isolation|(statement|lock|idle_in_transaction_session)_timeout';
 
-/** The copy's server runs outside the sandbox, so no role may reach its files or programs (P5). */
+/**
+ * Lists the statements that give the roles their memberships and attributes. The copy's server runs outside the
+ * sandbox, so no role may reach its files or programs (P5).
+ */
 const RIGHTS = `SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole) || CASE
       WHEN to_jsonb(m) ? 'set_option' THEN format(' WITH ADMIN %s, INHERIT %s, SET %s', admin_option::text,
         to_jsonb(m)->>'inherit_option', to_jsonb(m)->>'set_option')
@@ -79,7 +82,7 @@ const RIGHTS = `SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole
       CASE WHEN rolcreaterole AND current_setting('server_version_num')::int >= 160000 THEN 'CREATEROLE' END)
     FROM pg_roles WHERE rolname !~ '^pg_'`;
 
-/** A new database takes after `template1`. */
+/** The query for a `ServerSurvey`. If the database does not exist yet, it describes `template1` instead. */
 const SERVER = `SELECT datname = $1 AS exists, pg_encoding_to_char(encoding) AS encoding, to_json(d) AS locale,
     ARRAY(SELECT rolname::text FROM pg_roles WHERE rolname !~ '^pg_') AS roles, ARRAY(${RIGHTS}) AS rights,
     (SELECT json_object_agg(name, setting) FROM pg_settings
@@ -92,7 +95,10 @@ const SERVER = `SELECT datname = $1 AS exists, pg_encoding_to_char(encoding) AS 
 
 const rootOf = (relation: string): string => `coalesce(pg_partition_root(${relation}), ${relation}::regclass)::text`;
 
-/** The tables of extensions always come whole: `pg_dump` takes only their configuration. */
+/**
+ * Lists the tables with their sizes. The tables of extensions always come whole: `pg_dump` takes only their
+ * configuration.
+ */
 const TABLES = `SELECT ${rootOf('oid')} AS name, array_agg(oid::regclass::text) AS parts,
     coalesce(sum(pg_relation_size(oid) + coalesce(pg_relation_size(reltoastrelid), 0)), 0)::float8 AS bytes,
     NOT bool_or(row_security_active(oid)) AS "isReadable"
@@ -115,7 +121,10 @@ const EXTENSIONS = `SELECT extname AS name, nspname AS schema, extowner = datdba
   FROM pg_extension e JOIN pg_namespace n ON n.oid = extnamespace, pg_database
   WHERE datname = current_database() AND extname <> 'plpgsql' ORDER BY e.oid`;
 
-/** One that is being built is not valid yet, and neither is that of a partitioned table with `ON ONLY`. */
+/**
+ * Lists the invalid indexes. It skips one that is still being built, and that of a partitioned table, which `ON ONLY`
+ * leaves invalid.
+ */
 const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class c ON c.oid = indexrelid
   WHERE NOT indisvalid AND relkind = 'i' AND NOT EXISTS (SELECT FROM pg_locks WHERE relation = indrelid
     AND mode = 'ShareUpdateExclusiveLock' AND pid IN (SELECT pid FROM pg_stat_progress_create_index))
@@ -124,12 +133,12 @@ const INVALID_INDEXES = `SELECT indexrelid::regclass::text AS name FROM pg_index
 export async function surveyServer(session: Session, database: string): Promise<ServerSurvey> {
   const [row] = await session.query<Omit<ServerSurvey, 'major'>>(SERVER, [database]);
   if (row === undefined) throw new Error('the server has no database template1');
-  // As `provision` will create it.
+  // Describe a missing database as `provision` will create it.
   const isUnencoded = !row.exists && (await encodingOption(session)) !== '';
   return { ...row, ...(isUnencoded && { encoding: 'UTF8' }), major: await majorOf(session) };
 }
 
-/** Reads no row of the program, so its cost does not grow with the data. */
+/** Surveys what a database holds. It reads no row of the program, so its cost does not grow with the data. */
 export async function surveyContents(session: Session): Promise<DatabaseContents> {
   await session.query('SET search_path = pg_catalog');
   return {

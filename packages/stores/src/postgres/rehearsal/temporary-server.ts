@@ -12,7 +12,7 @@ import { openTlsProxy } from './tls-proxy.ts';
 
 /** A PostgreSQL server for one rehearsal. Disposal stops it and deletes its files. */
 export interface TemporaryServer extends AsyncDisposable {
-  /** For the programs. Unlike the server's own socket, it offers TLS, unless the setting `ssl` is `off`. */
+  /** The socket for the programs. Unlike the server's own, it offers TLS, unless the setting `ssl` is `off`. */
   readonly socket: string;
   /** A private directory that is deleted with the server. */
   readonly scratch: string;
@@ -43,7 +43,7 @@ export const randomPassword = (): string => randomBytes(24).toString('hex');
 
 /** Starts temporary PostgreSQL servers. */
 export class TemporaryServers extends ServerPlaces {
-  /** Throws with the server's output if it does not start. `signal` stops it at any time. */
+  /** Starts a server. Throws with the server's output if it does not start. `signal` stops it at any time. */
   async start(
     programs: Programs,
     settings: Readonly<Record<string, string>>,
@@ -52,7 +52,7 @@ export class TemporaryServers extends ServerPlaces {
   ): Promise<TemporaryServer> {
     await using undo = new AsyncDisposableStack();
     const { data, scratch, sockets } = await this.place(undo, (root) => templateOf(programs, root));
-    // Not beside the server's socket, where the server's user could replace it with a link.
+    // The proxy's socket does not lie beside the server's, where the server's user could replace it with a link.
     const proxy = join(dirname(sockets), randomBytes(4).toString('hex'));
     undo.defer(() => removeTree(proxy));
     await makeDirectory(proxy);

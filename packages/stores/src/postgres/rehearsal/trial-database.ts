@@ -22,12 +22,12 @@ async function tablesWith(hasRows: boolean, { url }: DatabaseCopy): Promise<read
   return tables.flatMap((table) => (table.hasRows === hasRows ? [table.name] : []));
 }
 
-/** Call it before any program has run on the copy. */
+/** Wraps a copy as a `TrialDatabase`. Call it before any program has run on the copy. */
 export async function trialDatabaseOf(copy: DatabaseCopy, stateId: string, timers: Timers): Promise<TrialDatabase> {
   const { source, selection, access, copyMs, warnings } = copy;
   const whyBusy = await watchForeignTransactions(source);
   const before = await inSession(copy.url, readCatalog);
-  // Only a warning depends on this.
+  // A failure is ignored, because only a warning depends on this list.
   const filled = new Set(await tablesWith(true, copy).catch(() => []));
   return {
     access,

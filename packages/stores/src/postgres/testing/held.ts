@@ -62,7 +62,7 @@ export async function heldSite(
   return { ...site, old, logIn };
 }
 
-/** Its session has ended, and it gets no new one. */
+/** Asserts that a program's session has ended, and that it gets no new one. */
 export async function assertLockedOut(program: Program): Promise<void> {
   await assert.rejects(program.query('SELECT 1'));
   await assert.rejects(sql(program.url, 'SELECT 1'), /not permitted to log in|authentication failed/);

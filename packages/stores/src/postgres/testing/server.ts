@@ -93,7 +93,7 @@ export async function startPostgres({
   return { url, superuserUrl, port, bin, directory, restart, stop, [Symbol.asyncDispose]: stop };
 }
 
-/** In /tmp, because the server's user may be unable to enter TMPDIR. */
+/** Makes a server's directory in /tmp, because the server's user may be unable to enter TMPDIR. */
 export function serverDirectory(files: Readonly<Record<string, string>>): string {
   const directory = mkdtempSync('/tmp/idunn-pg-');
   if (USER) chownSync(directory, USER.uid, USER.gid);

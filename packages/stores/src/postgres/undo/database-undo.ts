@@ -69,7 +69,7 @@ export class DatabaseUndo {
     return this.#inDatabase(SURVEY, (session) => this.#byDump(session, { ...outlook, obstacles }));
   }
 
-  /** Valid only while no role can write. */
+  /** Takes the database's fingerprint, which is valid only while no role can write. */
   fingerprint(): Promise<Outcome<DatabaseFingerprint>> {
     return this.#inDatabase(COPYING, (session) => fingerprintDatabase(session, databaseOf(this.#state)));
   }
@@ -85,7 +85,7 @@ export class DatabaseUndo {
     return url.ok ? orRefusal(() => inSession(url.value, drop, COPYING).then(ok)) : url;
   }
 
-  /** The new database gets its name last. So one that a crash left unfinished is never used. */
+  /** Makes the side database for an undo. It gets its name last, so one that a crash left unfinished is never used. */
   async #keep(
     session: Session,
     url: string,

@@ -3,7 +3,7 @@ import type { DatabaseFingerprint } from '../../store/fingerprint.ts';
 import { ownerFunction } from '../owner-function.ts';
 import type { Session } from '../port.ts';
 
-/** A fingerprint is stored with its grant, in a file of limited size. */
+/** The most sequences in a fingerprint, which is stored with its grant in a file of limited size. */
 const SEQUENCE_LIMIT = 10_000;
 
 /**
@@ -41,7 +41,7 @@ const PROGRAMS = tables(
   'pg_temp.sums_of(c.oid)',
 );
 
-/** The server keeps these outside the database. */
+/** Reads the properties that the server keeps outside the database. */
 const PROPERTIES = `SELECT datacl::text, datconnlimit, shobj_description(oid, 'pg_database') AS comment,
     ARRAY(SELECT setrole || setconfig::text FROM pg_db_role_setting WHERE setdatabase = d.oid ORDER BY 1) AS settings
   FROM pg_database d WHERE datname = current_database()`;

@@ -22,7 +22,10 @@ export async function freeBytesOfServer(session: Session): Promise<number | null
   }
 }
 
-/** Only root may follow `cwd`. The arguments of the server's first process name its data directory too. */
+/**
+ * Finds the free space by the data directory in the arguments of the server's first process. Only root may follow
+ * `cwd`.
+ */
 async function freeByParent(pid: number): Promise<number | null> {
   const parent = /^PPid:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1];
   const directory = /\0-D\0(\/[^\0]*)/.exec(await readFile(`/proc/${parent}/cmdline`, 'utf8'))?.[1];

@@ -18,7 +18,7 @@ const UNSEEN_LIMIT_BYTES = 512 * MIB;
 /** A health check's session ends within this time. A pool's does not. */
 const BRIEF_SESSION_MS = 1_000;
 
-/** Before its first migration, a database has nothing that a dump would lose. */
+/** Finds any object that is not built in. Before its first migration, a database has nothing that a dump would lose. */
 const OWN_OBJECTS = 'SELECT FROM pg_depend WHERE objid >= 16384 LIMIT 1';
 
 interface DatabaseOutlook extends UndoOutlook {

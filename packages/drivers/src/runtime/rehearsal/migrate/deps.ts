@@ -10,12 +10,15 @@ export interface MigrationDeps extends Pick<WorkloadPort, 'rehearse'> {
   readonly backup: BackupDriver;
   readonly lease: SqliteLease;
   readonly clock: Clock;
-  /** For rehearsals and trials. The backup and the migration themselves run in the pause, and never yield. */
+  /**
+   * Runs rehearsals and test restores at a low priority. The real backup and migration run in the pause, and never
+   * yield.
+   */
   readonly inBackground?: InBackground;
   /** The directory for a target's backups. `backupRoot` is that of the request. */
   readonly directoryOf: (target: string, backupRoot?: string) => Promise<string>;
   /** Idunn's own directories, all states, and the files of secrets. */
   readonly hidden?: () => readonly string[];
-  /** Needed only for a state with a server. */
+  /** The database servers of this host. Only a state with a server needs them. */
   readonly servers?: ServerStores;
 }

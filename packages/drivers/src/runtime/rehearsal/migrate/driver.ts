@@ -86,7 +86,7 @@ export class Migrations implements MigrationPort {
       const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
       if (!taken.ok) return taken;
       const { file, manifest } = taken.value;
-      // In the state's turn, because a scheduled backup has a session in the database.
+      // The undo is prepared in the state's turn, because a scheduled backup has a session in the database.
       const undo = await backup.inTurn(stateOf(grant.plan).root, () => prepareUndo(this.#deps, grant, manifest));
       if (!undo.ok) return undo;
       const kept = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
@@ -133,7 +133,10 @@ export class Migrations implements MigrationPort {
     return dropped?.ok === false ? dropped : ok('discarded');
   }
 
-  /** Visitors wait for this work, unless the old version still serves. A preview never goes before a service. */
+  /**
+   * Runs work urgently if visitors wait for it. They do not while the old version still serves, and a preview's work
+   * never goes before a service's.
+   */
   #inPause<T>(grant: MigrationGrant, outer: AbortSignal, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (grant.overlap || grant.plan.launch.isolated !== undefined) return this.#inTurn(grant, outer, act);
     const { timers } = this.#deps.backup.scratch.contextOf(grant.id, outer);
@@ -149,7 +152,7 @@ export class Migrations implements MigrationPort {
     return absent;
   }
 
-  /** `before`: the warnings of its backup, if it has one. */
+  /** Spends the grant and migrates the live state. `before` holds the warnings of the grant's backup, if it has one. */
   async #runOnce(
     grant: MigrationGrant,
     before: readonly string[] | null,
@@ -188,7 +191,7 @@ export class Migrations implements MigrationPort {
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
-      // Closing a database may have written its log into it.
+      // Take the fingerprint again, because closing a database may have written its log into it.
       const known = this.#grants.read(grant).before;
       if (known !== undefined)
         await this.#grants.write(grant, { before: { ...known, ...(await fingerprintFiles(plan)) } });
@@ -259,7 +262,7 @@ export class Migrations implements MigrationPort {
     if (user.ok && user.value !== null) await closeState(state, user.value);
   }
 
-  /** `null` unless the grant runs a program on a state with a server. */
+  /** The grant's access to the live database. It is `null` unless the grant runs a program on a state with a server. */
   #databaseOf(grant: MigrationGrant): ServerMigration | null {
     if (programStepsOf(grant).length === 0) return null;
     return serverFor(this.#deps.servers, stateOf(grant.plan))?.migrationOf(grant, this.#deps.directory) ?? null;
@@ -285,7 +288,9 @@ export class Migrations implements MigrationPort {
   }
 }
 
-/** The incumbent may have run in a cluster even if the new build does not. */
+/**
+ * Makes both builds run in local containers. The incumbent may have run in a cluster even if the new build does not.
+ */
 const forRehearsal = ({ plan, incumbent, ...change }: StateChange): StateChange => ({
   ...change,
   plan: inLocalContainer(plan),

@@ -55,7 +55,7 @@ export async function fingerprintOf(
 ): Promise<string> {
   const hash = createHash('sha256');
   let entries = 0;
-  // Names are bytes, because a file's need not be UTF-8.
+  // Names are read as bytes, because a file's name need not be UTF-8.
   const visit = async (directory: Buffer): Promise<void> => {
     const names = await readdir(directory, 'buffer');
     entries += names.length;
@@ -76,5 +76,8 @@ export async function fingerprintOf(
   return hash.digest('hex');
 }
 
-/** It also changes with a file's permissions, which Idunn itself changes when it hands live data to a user. */
+/**
+ * A fingerprint that also changes with a file's permissions. It suits only a copy, because Idunn itself changes the
+ * permissions of live data when it hands that to a user.
+ */
 export const fingerprintWithModes = (root: string): Promise<string> => fingerprintOf(root, undefined, true);

@@ -51,14 +51,16 @@ export class GrantStore {
     this.#directory = directory;
   }
 
-  /** Throws if the file is unreadable, because the grant may have been used (I10). */
+  /**
+   * Reads how far a grant has been used. Throws if the file is unreadable, because the grant may have been used (I10).
+   */
   read({ id, plan }: MigrationGrant): GrantUse {
     const text = readPlainFileSync(grantFile(this.#directory, plan.target), { limitBytes: FILE_LIMIT_BYTES });
     const use = text === null ? null : useSchema.parse(JSON.parse(text.toString('utf8')));
     return use?.grant === id ? use : { backup: null, status: 'open', end: null };
   }
 
-  /** Durable when it returns (I6). */
+  /** Records a change of a grant's use. The record is durable when this returns (I6). */
   async write(grant: MigrationGrant, change: Partial<GrantUse>): Promise<void> {
     const use = { schema: 'idunn.migration-use/v1', grant: grant.id, ...this.read(grant), ...change };
     const file = grantFile(this.#directory, grant.plan.target);

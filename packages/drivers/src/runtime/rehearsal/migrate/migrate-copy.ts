@@ -16,7 +16,10 @@ const COMMAND_REMEDY =
   '[release_command] out and run the command by idunn exec.';
 const DATABASE_REMEDY = 'Fix the migration and deploy again. In a rehearsal it reaches only the copy of its database.';
 
-/** Prisma and golang-migrate record an unfinished migration in the database, and then refuse to go on. */
+/**
+ * The remedy for a migration that is marked as failed. Prisma and golang-migrate record an unfinished migration in the
+ * database, and then refuse to go on.
+ */
 const remedyForMark = (output: string, target: string): string | null =>
   /\bP3009\b|Dirty database version/.test(output)
     ? 'An earlier run marked its migration as failed in the live database. Check what it left, and clear the mark: ' +
@@ -27,16 +30,19 @@ export interface CopyRun extends TaskRun {
   readonly copy: OverlaidCopy;
   /** The check of the copy's SQLite databases gave no warning. */
   readonly wasSound: boolean;
-  /** Set if programs that change nothing need no check. If they do change the copy, this tells `wasSound`. */
+  /**
+   * If this is set, the stores are checked only if the programs changed the copy. It is called then, and its answer
+   * replaces `wasSound`.
+   */
   readonly onChange?: () => Promise<Outcome<boolean>>;
 }
 
 export interface CopyMigrated extends Pick<TasksEnd, 'missedLink'> {
-  /** With the check of the stores. */
+  /** How long the migration took, including the check of the stores. */
   readonly tookMs: number;
   readonly programMs: number;
   readonly changedNothing?: true;
-  /** Of the SQLite databases, after the programs have run. */
+  /** The row counts of the SQLite databases, after the programs have run. */
   readonly rows?: RowCounts;
 }
 

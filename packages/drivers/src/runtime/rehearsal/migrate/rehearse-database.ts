@@ -59,7 +59,7 @@ async function withCopyOfFiles<T>(
   const { backup, clock } = deps;
   const id = `rehearsal-${randomUUID()}`;
   try {
-    // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
+    // Taking a turn waits for the sweep of the scratch directory. The turn has its own name, so it waits for no backup.
     await backup.inTurn(id, () => backup.scratch.begin(`${id}-files`));
     const beganMs = clock.monotonicMs();
     return await onCopyOfFiles(deps, { id, change, overlayUse }, signal, (files, owned) => {
@@ -180,9 +180,9 @@ async function migrate({ deps, id, change, database, files, signal, spent }: Dat
 }
 
 /**
- * Without a release command, a write at the start may be a migration of rows. Reads do not count, because every service
- * reads its large tables, and a migration tool records its work in a small one. The returned function also ends the
- * program's sessions.
+ * Watches whether the build migrates as it starts. Without a release command, a write at the start may be a migration
+ * of rows. Reads do not count, because every service reads its large tables, and a migration tool records its work in a
+ * small one. The returned function also ends the program's sessions.
  */
 async function watchStart({ change, database }: DatabaseRun): Promise<() => Promise<boolean>> {
   const { migrations = [], everyRelease = -1 } = change.plan.transition ?? {};

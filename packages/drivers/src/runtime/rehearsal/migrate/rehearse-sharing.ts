@@ -8,7 +8,7 @@ import { fingerprintOf } from './files-copy.ts';
 
 export type TrialServer = Omit<TrialDatabase, 'access'> & Partial<Pick<TrialDatabase, 'access'>>;
 
-/** The part in a server of a state that has only files. */
+/** Stands in for the copy of a database if the state has only files. It never reports a change. */
 export const NO_SERVER: TrialServer = {
   copyMs: 0,
   copiedBytes: 0,
@@ -34,8 +34,9 @@ interface SharedRun {
 export type FilesCompared = SharingFindings & { readonly isChanged: boolean };
 
 /**
- * Call it before any program has run on the copy. The returned function says what the migration and the new build's
- * start did to files that two builds may share. Any write counts, because a program may migrate as it starts.
+ * Watches the files that two builds may share. Call it before any program has run on the copy. The returned function
+ * says what the migration and the new build's start did to them. Any write counts, because a program may migrate as it
+ * starts.
  */
 export async function watchSharedFiles(run: SharedRun): Promise<Outcome<() => Promise<FilesCompared>>> {
   const { deps, id, change, files, signal } = run;

@@ -58,7 +58,7 @@ export async function rehearseChange(
   }
   const { isSkippable, ...always } = change;
   const tried = await rehearseFiles(deps, change, directory, signal);
-  // Beside the copy, the backup may lack room that it has if it comes first.
+  // A skippable change takes its backup while the copy uses the disk. The backup may still fit if it comes first.
   const lacksRoom = isSkippable && !tried.ok && tried.refusal.code === 'backup-no-space';
   return lacksRoom ? rehearseFiles(deps, always, directory, signal) : tried;
 }
@@ -87,7 +87,7 @@ async function rehearseFiles(
   async function tryBackup(): Promise<TriedBackup> {
     const prepared = await prepareFor(backup, plan, preparedIn, signal);
     if (!prepared.ok) return prepared;
-    // The copy may be in use under `id`.
+    // The backup needs its own scratch directory, because the copy may be in use under `id`.
     const names = { id: `${id}-backup`, directory: kept, preparedIn };
     const order = { ...names, atMs: clock.wallMs(), revision: plan.source.commit };
     const beganMs = clock.monotonicMs();
@@ -119,7 +119,10 @@ async function rehearseFiles(
   }
 }
 
-/** Without an incumbent, nothing stops, and the database may not exist yet. */
+/**
+ * Adds what an undo of the migration would meet. Without an incumbent the server is not asked, because nothing stops
+ * and the database may not exist yet.
+ */
 async function withOutlook(
   deps: MigrationDeps,
   { plan, incumbent }: StateChange,
@@ -168,7 +171,7 @@ async function startOnFiles(
   const { changedNothing, tookMs, rows } = migrated;
   const taken = changedNothing ? null : await backUp();
   if (taken?.ok === false) return taken;
-  // A copy that warns may have had no rows to begin with.
+  // A partial copy may have lacked a table's rows from the start, so it cannot show that the migration emptied it.
   const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
   const { programMs, warnings: ofStart, ...replayed } = started.value;
   const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...ofStart];

@@ -30,7 +30,7 @@ export async function replayOnCopy(
   const { scratch } = deps.backup;
   const { state } = change.plan;
   const id = `rehearsal-${randomUUID()}`;
-  // A turn begins after the scratch directory is swept. Under its own name it waits for no backup.
+  // Taking a turn waits for the sweep of the scratch directory. The turn has its own name, so it waits for no backup.
   const directory = await deps.backup.inTurn(id, () => scratch.begin(`${id}-files`));
 
   async function onCopy<T>(attempt: SequenceAttempt, work: WorkOnCopy<ReplayRun, T>): Promise<Outcome<T>> {

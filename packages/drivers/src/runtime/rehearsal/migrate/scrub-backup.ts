@@ -45,7 +45,10 @@ interface Job extends ScrubRequest {
 const failed = (reason: string, remedy?: string): Outcome<never> =>
   refused(refusal('scrub-failed', reason, remedy === undefined ? {} : { remedy }));
 
-/** All files lie in the scratch directory of backups, which the next daemon clears. */
+/**
+ * Creates the function that scrubs a backup. All files lie in the scratch directory of backups, which the next daemon
+ * clears.
+ */
 export const backupScrubber =
   (deps: MigrationDeps): ScrubBackup =>
   async (request, outer, use) => {
@@ -88,7 +91,10 @@ async function scrubAndPack(deps: MigrationDeps, job: Job): Promise<Outcome<stri
   return packed.ok ? ok(file) : packed;
 }
 
-/** Leaves out the findings, which name files, and the counts, which are those before the scrub. */
+/**
+ * The manifest of a scrubbed backup. It leaves out the findings, which name files, and the counts, which the scrub has
+ * outdated.
+ */
 export function scrubbedFacts(manifest: BackupManifest, owner: ScrubRequest['owner']): BackupFacts {
   const { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores } = manifest;
   const about = { schema, fleet, target, kind, takenAt, actor, revision, stateId, stateSchema, epoch, stores };

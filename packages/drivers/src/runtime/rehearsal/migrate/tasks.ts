@@ -8,11 +8,11 @@ import type { RunsAs } from '@idunn/system/user/setpriv';
 export interface MigrationTasks {
   /** The user that runs the plan's migrations; `null` for the daemon's own. */
   userOf(change: Pick<StateChange, 'plan' | 'release'>): Promise<Outcome<RunsAs | null>>;
-  /** What keeps them from the live state in a rehearsal. */
+  /** What keeps the plan's migrations from the live state in a rehearsal. */
   confinementOf(plan: Plan): Promise<ConfinedBy>;
   /** The log of a migration on the real state. */
   logOf(target: string, id: string): string;
-  /** Starts nothing. Call `end` afterwards, also after a refusal. */
+  /** Prepares a run, but starts nothing. Call `end` afterwards, also after a refusal. */
   prepare(run: TaskRun): Promise<Outcome<PreparedTasks>>;
   /** Kills the run's processes, including an earlier daemon's (I1). Returns the reason if one may survive. */
   end(id: string): Promise<string | null>;
@@ -24,14 +24,14 @@ export interface MigrationTasks {
   withOutput(why: Refusal, run: TaskRun): Promise<Refusal>;
 }
 
-/** What a migration of the live state needs of them. */
+/** The part of `MigrationTasks` that a migration of the live state needs. */
 export type LiveTasks = Omit<MigrationTasks, 'withOutput' | 'confinementOf'>;
 
 export interface TaskRun {
   readonly id: string;
   readonly change: StateChange;
   readonly log: string;
-  /** Runs in the place of the change's programs. It is found in the release as that of `idunn exec` is. */
+  /** A command that runs instead of the change's programs. Idunn finds it in the release as for `idunn exec`. */
   readonly command?: { readonly name: string; readonly argv: readonly string[]; readonly timeoutMs: number };
   /** A copy of the state, which the programs see in its place. */
   readonly copy?: OverlaidCopy;

@@ -36,14 +36,14 @@ export interface BackupTrialRequest {
 export interface BackupFindings {
   /** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
   readonly outcome: 'verified' | 'loaded' | 'failed' | 'not-tried';
-  /** Why it is not verified. */
+  /** Why the backup is not verified. */
   readonly reason: string | null;
-  /** These two are `null` if the manifest cannot be read. */
+  /** `takenAt` and `revision` are `null` if the manifest cannot be read. */
   readonly takenAt: string | null;
   readonly revision: string | null;
   readonly counts: { readonly tables: number; readonly rows: number; readonly files: number } | null;
   readonly notes: readonly string[];
-  /** It was the release that did not take the data, and another may. */
+  /** Set if this release did not accept the data. Another release may. */
   readonly isUnfit?: true;
 }
 
@@ -57,9 +57,9 @@ export interface OpenedCopy extends Pick<BackupFindings, 'notes'> {
 type UseCopy = (copy: OpenedCopy, signal: AbortSignal) => Promise<void>;
 
 export interface BackupTrialRunner {
-  /** A rehearsal whose data comes from a backup. It refuses only a file that is missing or another service's. */
+  /** Runs a test restore. It refuses only a file that is missing or belongs to another service. */
   readonly tryOut: (request: BackupTrialRequest, signal: AbortSignal) => Promise<Outcome<BackupFindings>>;
-  /** Keeps a loaded backup until `use` has ended. Its signal asks it to. */
+  /** Loads a backup, and keeps it until `use` has ended. The signal that `use` gets tells it when to end. */
   readonly open: (request: BackupTrialRequest, signal: AbortSignal, use: UseCopy) => Promise<Outcome<unknown>>;
 }
 
@@ -100,7 +100,7 @@ async function tryBackup(
   return tried.ok ? tried : unloaded(request.file, about, tried.refusal);
 }
 
-/** What a trial has found if it did not get as far as a verdict. */
+/** The findings of a test restore that was refused before it reached a verdict. */
 export function unloaded(
   file: string,
   about: Pick<BackupFindings, 'takenAt' | 'revision'>,
@@ -162,7 +162,7 @@ function withLoadedBackup<T>(
   );
 }
 
-/** What an interrupted trial found says nothing of the backup. */
+/** Runs `work`, and discards its result after a cancellation, because that result says nothing about the backup. */
 async function unlessInterrupted<T>(signal: AbortSignal, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   const failed = (error: unknown) => refused(refusal('rehearsal-failed', `${messageOf(error)}.`));
   const outcome = signal.aborted ? null : await work().catch(failed);
@@ -179,7 +179,7 @@ async function judge(deps: BackupTrialDeps, request: BackupTrialRequest, loaded:
 async function judgeData(deps: BackupTrialDeps, plan: Plan, loaded: Loaded): Promise<Verdict | null> {
   const { id, manifest, directory, counts, signal } = loaded;
   const state = stateOf(plan);
-  // A restore does the same, and so creates the stores that the backup lacks.
+  // Write the lease rows as a restore does, which also creates the stores that the backup lacks.
   const row = { epoch: manifest.epoch, stateSchema: manifest.stateSchema };
   const context = deps.backup.scratch.contextOf(id, signal);
   const written = await runArchiver({ kind: 'rows', copy: directory, state, row }, context);

@@ -14,7 +14,7 @@ import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf } from './files-copy.ts';
 import type { StateFingerprint } from './grant-store.ts';
 
-/** Requests wait while the files are listed. With more entries than this, Idunn always restores. */
+/** The most entries that a fingerprint lists, because requests wait meanwhile. With more, an undo always restores. */
 const ENTRY_LIMIT = 2_000;
 
 export const databaseUndoOf = (deps: MigrationDeps, state: StateContract): ServerUndo | null =>
@@ -43,7 +43,7 @@ export async function prepareUndo(
   return found?.ok === false ? found : ok(withFiles(deps, state, backup, found?.value));
 }
 
-/** A part that is missing is unknown. */
+/** Takes the fingerprints of the files and the database. One that cannot be taken counts as unknown. */
 export async function fingerprintState(deps: MigrationDeps, plan: Plan): Promise<StateFingerprint> {
   const database = await databaseUndoOf(deps, stateOf(plan))
     ?.fingerprint()

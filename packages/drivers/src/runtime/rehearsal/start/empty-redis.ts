@@ -12,16 +12,21 @@ import { type RunsAs, userWords } from '@idunn/system/user/setpriv';
 type Variables = Readonly<Record<string, string>>;
 
 export const HOSTED_REDIS = { host: '127.0.0.1', port: 6_379 } as const;
-/** A loopback address on which it does not listen. */
+/** A loopback address on which the empty Redis does not listen. */
 export const NO_REDIS = '127.0.0.63';
 
 const START_MS = 20_000;
 const without = (...commands: readonly string[]): string[] => commands.map((one) => `rename-command ${one} ""`);
-/** There may be no sandbox. So it has no port, and no command that calls a server, loads code or names a file. */
+/**
+ * The empty Redis may run without a sandbox. So it has no port, and no command that calls a server, loads code or names
+ * a file.
+ */
 const SETTINGS = ['port 0', 'save ""', 'maxmemory 256mb', 'unixsocketperm 666'].concat(
   without('MIGRATE', 'REPLICAOF', 'SLAVEOF', 'MODULE', 'DEBUG'),
 );
-/** The first that it accepts. Before version 7, `CONFIG SET dir` cannot be forbidden alone. */
+/**
+ * Further settings, tried in order until Redis starts. Before version 7, `CONFIG SET dir` cannot be forbidden alone.
+ */
 const BY_VERSION = [['enable-protected-configs no', 'set-proc-title no'], without('CONFIG')];
 
 /** The program of a linked server; or, until that is installed, any that speaks its protocol. */
@@ -45,7 +50,7 @@ export function toEmptyRedis(environment: Variables, host: string = HOSTED_REDIS
   return moved.length === 0 ? null : { ...environment, ...Object.fromEntries(moved) };
 }
 
-/** Starts it as the app's user, on a Unix socket. Returns its last line if it does not start. */
+/** Starts an empty Redis as the app's user, on a Unix socket. Returns its last line if it does not start. */
 export async function startEmptyRedis(
   program: string,
   { path, password }: { readonly path: string; readonly password?: string | undefined },

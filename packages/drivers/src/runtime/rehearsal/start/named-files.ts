@@ -4,7 +4,7 @@ import type { LaunchContract } from '@idunn/config';
 import { isBelow, lacks, MAY, namesOf, TEMPORARY } from '@idunn/system';
 import type { RunsAs } from '@idunn/system/user/setpriv';
 
-/** Ubuntu links it into /run, and some libraries do not load without it. */
+/** Ubuntu links this file into /run, and some libraries do not load without it. */
 const RESOLVER = '/etc/resolv.conf';
 
 /**
@@ -25,7 +25,10 @@ export function namedFiles(
   return [...reachable.flat(), ...(isFile(RESOLVER) ? [realpathSync(RESOLVER)] : [])];
 }
 
-/** A value can be any text, and a unit's file could not hold every character. */
+/**
+ * Whether a variable's value is the path of a file. Only plain characters count, because a systemd unit could not hold
+ * every other.
+ */
 function isFile(value: string): boolean {
   try {
     return /^\/[\w./+@-]+$/.test(value) && statSync(value).isFile();

@@ -72,7 +72,10 @@ function unusedId(name: string, stores: StateContract['stores']): string {
 /** SQLite's error messages for a file that it cannot create or write. Its bindings pass them on. */
 const CANNOT_WRITE = /unable to open database file|attempt to write a readonly database|SQLITE_(?:CANTOPEN|READONLY)/;
 
-/** A program that tries to create its database in the read-only release leaves no file to find, only its output. */
+/**
+ * Advises a store if the output shows that SQLite could not write. A program that tries to create its database in the
+ * read-only release leaves no file to find, only its output.
+ */
 export function withDatabaseHint(why: Refusal, output: string): Refusal {
   if (!CANNOT_WRITE.test(output)) return why;
   const remedy =

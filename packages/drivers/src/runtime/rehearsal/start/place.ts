@@ -19,7 +19,9 @@ export interface RehearsalPaths {
   readonly files: ProcessFiles;
   /** The manager's contract, written before the rehearsal's container or unit is created. */
   readonly contract: string;
-  /** Otherwise the path of its control group, written before that is created. */
+  /**
+   * The file that names the control group of a rehearsal without a manager. It is written before the group is created.
+   */
   readonly group: string;
 }
 

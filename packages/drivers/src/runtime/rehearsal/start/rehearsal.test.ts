@@ -44,7 +44,7 @@ for (const controlGroups of ['when-available', 'never'] as const) {
     database.exec('CREATE TABLE starts (n INTEGER); INSERT INTO starts VALUES (1), (1), (1)');
     database.close();
     const before = readFileSync(join(bench.state.root, 'app.db'));
-    // It finds what is there, and its own start beside: in the copy.
+    // The program sees the live state's rows and its own start, which it wrote only to the copy.
     assert.deepEqual(await bench.rehearse(await bench.program('service'), http('/', 'starts 4')), {
       ok: true,
       value: 'passed',

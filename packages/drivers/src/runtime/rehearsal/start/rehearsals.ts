@@ -315,6 +315,6 @@ const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
 
 const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
 
-/** The live build holds a range's only port, but that is free in a network of one's own. */
+/** The port of a range that has only one. The live build holds it, but it is free in the rehearsal's own network. */
 const onlyPort = (range: PortRange | null): number | undefined =>
   range !== null && range.fromPort === range.toPort ? range.fromPort : undefined;

@@ -10,7 +10,10 @@ const LINE_CHARACTERS = 500;
 /** The output is kept for so many pages, which bounds the answer of an agent. */
 const PAGES_WITH_OUTPUT = 20;
 
-/** A request may send mail or change data. Says what the binding lets the program reach, in spite of its sandbox. */
+/**
+ * Says what the binding lets the program reach in spite of its sandbox. A replayed request could send mail or change
+ * data there.
+ */
 export async function whatIsReachable({ launch }: RehearsalRequest): Promise<string | null> {
   const { manager } = launch;
   const writable = manager && 'mounts' in manager ? manager.mounts.find((mount) => mount.writable) : undefined;
@@ -34,7 +37,7 @@ export function withOutput(pages: readonly ReplayedPage[], log: string): readonl
   });
 }
 
-/** A start that fails here fails no deployment, so its log is not kept. */
+/** The refusal for a replay whose program did not start. That fails no deployment, so the log is not kept. */
 export function notReplayed(lastLines: readonly string[], said: string): Refusal {
   const because = lastLines.findLast((line) => /^(?!\s).*(?:error|bwrap)/i.test(line)) ?? said;
   const reason = `the app did not get healthy on a copy, which has no network: ${because}.`;

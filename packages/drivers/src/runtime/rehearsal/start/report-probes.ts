@@ -3,7 +3,7 @@ import type { ReleaseProgress } from '@idunn/release';
 import { redactorFor, redactText } from '../../activations/log-file.ts';
 import { readResult } from './result.ts';
 
-/** Most programs are healthy sooner, and their refused connections are no news. */
+/** The time between reports. Most programs are healthy before the first, so their refused connections are not shown. */
 const EVERY_MS = 3_000;
 
 /**

@@ -11,7 +11,7 @@ export interface RehearsalOrders {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd: string;
-  /** Started in the same environment once the program is healthy; each must then run for its `settleMs`. */
+  /** The programs that start in the same environment once the service is healthy. Each must run for its `settleMs`. */
   readonly companions: readonly {
     readonly name: string;
     readonly argv: readonly string[];
@@ -24,11 +24,11 @@ export interface RehearsalOrders {
   readonly intervalMs: number;
   readonly probeTimeoutMs: number;
   readonly successes: number;
-  /** From the start of the program to its verdict. */
+  /** The time limit from the start of the program to its verdict. */
   readonly timeoutMs: number;
   readonly result: string;
   readonly search?: DatabaseSearch;
-  /** Only a rehearsal checks the companions before the requests. */
+  /** The requests to send. The companions are checked before them only if `isRehearsal`. */
   readonly replay?: ReplayOrders & { readonly restartMs: number; readonly isRehearsal: boolean };
 }
 
@@ -43,7 +43,7 @@ const resultSchema = z.strictObject({
   body: z.string().nullable(),
   /** SQLite files outside the stores. */
   databases: z.array(z.string().max(4_096)).max(5).default([]),
-  /** From the program's start to the verdict, without the requests. */
+  /** The time from the program's start to the verdict, without the requests. */
   programMs: z.number().nonnegative().default(0),
   pages: z.array(replayedPageSchema).optional(),
   requestsMs: z.number().nonnegative().default(0),

@@ -77,8 +77,9 @@ export interface StagedRehearsal {
 type Replace = (program: LaunchWords) => Promise<LaunchWords>;
 
 /**
- * Creates an activation directory without keys or signed documents, so that the program cannot report presence. The
- * secrets are the real ones, but the only login is that of the request's database (P5).
+ * Prepares a start on a copy, and returns the function that runs it. The activation directory has no keys or signed
+ * documents, so the program cannot report presence. The secrets are the real ones, but the only login is that of the
+ * request's database (P5).
  */
 export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>> {
   const { request, place, manager, sandbox, options } = staging;
@@ -222,7 +223,7 @@ function reachOf({ request: { launch, rehearsal, replay }, options }: Staging): 
   return { reach, hasNetwork: reach === 'granted', hidden: [...(options.hidden?.() ?? []), ...(replay?.hidden ?? [])] };
 }
 
-/** A variable must not show a file that the program cannot see when it is live (I11). */
+/** The files that the program's variables name, without those that it cannot see when it is live (I11). */
 function namedFilesOf(
   { request: { launch, state, release }, manager, options }: Staging,
   runs: RunsAs | null,
@@ -265,7 +266,7 @@ async function sandboxOf(
   return { ...reach, files, view, ownSockets: ownSocketsOf(start), copy: trial?.twin ?? copy, cwd };
 }
 
-/** The program and the rehearser share the raised limits. */
+/** Raises the program's limits by what the rehearser needs, because the two share them. */
 const withRehearser = (limits: LaunchContract['limits']): LaunchContract['limits'] => ({
   ...limits,
   memoryBytes: limits.memoryBytes === null ? null : limits.memoryBytes + REHEARSER.memoryBytes,

@@ -91,7 +91,10 @@ export async function withStandIns<Request extends StartRequest>(
   return { request: changed, hasHostedRedis: program !== undefined, around, called };
 }
 
-/** Only a whole value or an address has the port: a password may begin with its digits. */
+/**
+ * Replaces a link's port in the variables. It changes only a whole value or an address, because a password may begin
+ * with the same digits.
+ */
 function movedPort(
   environment: StartRequest['command']['environment'],
   from: Pick<Forward, 'host' | 'port'>,

@@ -18,7 +18,10 @@ import { watchWrites } from './written.ts';
 
 const OUTPUT_CHARACTERS = 32_768;
 const LOOK_MS = 100;
-/** A port for metrics or a debugger may open shortly before the right one. A program without a port runs this long. */
+/**
+ * How long to wait for the given port once another is open, which may be for metrics or a debugger. A program without a
+ * port also runs this long.
+ */
 const GRACE_MS = 2_000;
 const NO_NETWORK = 'Error: this release command has no network, so no Redis. Let the service do that when it starts.';
 
@@ -78,7 +81,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   const reader = new Socket({ fd: openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK), writable: false });
   reader.setEncoding('utf8').on('data', (text: string) => {
     run.output += text;
-    // The first line goes whole, because a part of a secret could not be redacted.
+    // Drop all of the line that was cut, because a part of a secret could not be redacted.
     if (run.output.length > OUTPUT_CHARACTERS) run.output = run.output.slice(-OUTPUT_CHARACTERS).replace(/.*\n?/, '');
   });
   const output = openSync(fifo, constants.O_WRONLY);
@@ -109,7 +112,7 @@ async function runEach(kind: ObservedRun['kind']): Promise<void> {
   }
 }
 
-/** `null` if the service ends first, or has no port in time. */
+/** Waits for the address at which the service answers. Returns `null` if it ends first, or has no port in time. */
 async function whereItAnswers(): Promise<ServiceAddress | null> {
   const socketPath = trial.port === undefined ? orders.socket : null;
   let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;

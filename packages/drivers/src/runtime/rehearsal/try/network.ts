@@ -25,7 +25,10 @@ export function listeningSockets(): ExplorerResult['listening'] {
   });
 }
 
-/** Stands in for the usual servers, and hangs up on who dials one. Every name leads to them. */
+/**
+ * Listens on the ports of the usual servers, and resolves every name to them. It closes each connection at once. The
+ * returned function tells what the app called and looked up.
+ */
 export async function openDecoys(taken: readonly (number | null)[], during: () => string) {
   const [dialled, lookedUp] = [new Map<number, string>(), new Map<string, string>()];
   const isOpen = (opened: Promise<unknown>): Promise<boolean> => opened.then(Boolean, () => false);
@@ -55,7 +58,7 @@ function answerTo(query: Buffer): { readonly name: string; readonly answer: Buff
   const labels: string[] = [];
   let at: number = DNS.headerBytes;
   for (let size = query[at]; size; size = query[at]) labels.push(query.toString('latin1', at + 1, (at += size + 1)));
-  // The name's last byte, the type and the class.
+  // The question must still hold the name's last byte, the type and the class.
   if (query.length < at + 5) return null;
   const records = query.readUInt16BE(at + 1) === DNS.typeA ? [LOOPBACK_RECORD] : [];
   const answer = Buffer.concat([query.subarray(0, at + 5), ...records]).fill(0, 6, DNS.headerBytes);

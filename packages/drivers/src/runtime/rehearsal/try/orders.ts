@@ -3,7 +3,7 @@ import type { RehearsalOrders } from '../start/result.ts';
 
 /** What the explorer needs beyond a rehearser's orders. */
 export interface ExplorationOrders {
-  /** One for each of the `companions`, among which a trial also passes its migrations and commands. */
+  /** The role of each of the `companions`, among which a trial also passes its migrations and commands. */
   readonly roles: readonly { readonly kind: ObservedRun['kind']; readonly timeoutMs: number }[];
   /** The port of an image that has a fixed one. */
   readonly port: number | undefined;
@@ -11,7 +11,7 @@ export interface ExplorationOrders {
   readonly headers: Readonly<Record<string, string>>;
   readonly healthPath: string | null;
   readonly paths: readonly string[];
-  /** A written path belongs to the first that holds it. */
+  /** The places by which written files are reported. A path belongs to the first place that holds it. */
   readonly places: readonly (Pick<ObservedWrite, 'place' | 'store'> & { readonly path: string })[];
   /** The variables of a migration that will have no network, if the service has an empty Redis. */
   readonly withoutRedis?: Readonly<Record<string, string>>;

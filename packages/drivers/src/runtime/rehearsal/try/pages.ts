@@ -7,14 +7,14 @@ import type { ObservedPage } from '@idunn/release';
 import type { ExplorerOrders } from './orders.ts';
 
 const LIMITS = { pageMs: 15_000, allMs: 60_000, characters: 1_048_576, redirects: 5, assets: 12 } as const;
-/** More than is shown, because the daemon redacts a body before it cuts it. */
+/** How much of a body is kept. It is more than is shown, because the daemon redacts a body before it cuts it. */
 const KEPT_CHARACTERS = 16_384;
 const WARMING = { status: 503, tries: 20, pauseMs: 500 } as const;
 
 export type ServiceAddress = { readonly host: string; readonly port: number } | { readonly socketPath: string };
 type Headers = Readonly<Record<string, string>>;
 
-/** Follows no redirect. */
+/** Sends one request to the app, and follows no redirect. */
 export async function askPage(at: ServiceAddress, path: string, headers: Headers, timeoutMs: number = LIMITS.pageMs) {
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
   const page: Omit<ObservedPage, 'kind'> = { path, status: null, contentType: null, location: null, body: null };
@@ -36,7 +36,10 @@ export async function askPage(at: ServiceAddress, path: string, headers: Headers
   return page;
 }
 
-/** The first request may last until `untilMs`, because many servers listen before they have loaded the app. */
+/**
+ * Requests the health check, the given paths, an unknown path, and the front page with its assets. The first request
+ * may last until `untilMs`, because many servers listen before they have loaded the app.
+ */
 export async function askPages(at: ServiceAddress, { probe, trial }: ExplorerOrders, untilMs: number) {
   const pages: ObservedPage[] = [];
   let endMs: number | undefined;

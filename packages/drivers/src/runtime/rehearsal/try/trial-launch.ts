@@ -49,7 +49,9 @@ export function trialLaunch(plan: Plan, commands: Commands, resolver: string) {
   return { launch: tried, roles };
 }
 
-/** `null` for an interpreter's arguments, if the service has no interpreter. */
+/**
+ * The program and arguments of a further command. Returns `null` if it needs an interpreter and the service has none.
+ */
 function commandOf(
   service: LaunchProgram,
   { file, args }: Omit<Commands[number], 'name'>,

@@ -19,7 +19,7 @@ import { routedHeaders, trialLaunch } from './trial-launch.ts';
 
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXPLORER = fileURLToPath(new URL(IS_SOURCE ? './explorer.ts' : './explorer.js', import.meta.url));
-/** For the explorer's own start, the pages and the search for written files. */
+/** The time allowed for the explorer's own start, the pages and the search for written files. */
 const EXPLORING_MS = 240_000;
 const BODY_CHARACTERS = 600;
 /** How many lines of the explorer's output a refusal shows. */

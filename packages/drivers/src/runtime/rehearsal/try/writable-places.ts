@@ -9,7 +9,9 @@ import { giveTo, letPass } from '@idunn/system';
 import { isDirectory, makeDirectory } from '@idunn/system/files';
 import type { RunsAs } from '@idunn/system/user/setpriv';
 
-/** Most of a release's files, and hardly ever changed in place. */
+/**
+ * The directories of dependencies. They hold most of a release's files, and an app hardly ever changes those in place.
+ */
 const DEPENDENCIES = /^(?:node_modules|gems)$/;
 const COPIED_BYTES = 64 * 1_048_576;
 
@@ -77,7 +79,7 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder):
   return { state, root, resolver, sight: { root: top, binds, twin: { path, live: dirname(tree ?? ''), overlays } } };
 }
 
-/** A link of the repository must not lead the daemon out of the twin (I11). */
+/** Makes a directory in the twin, and replaces any link on the way, which could lead the daemon out of it (I11). */
 async function makeInside(twin: string, path: string): Promise<void> {
   if (path === '.') return;
   await makeInside(twin, dirname(path));

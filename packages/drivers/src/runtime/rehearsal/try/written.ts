@@ -5,7 +5,7 @@ import type { ObservedWrite } from '@idunn/release';
 import type { ExplorationOrders, ExplorerResult } from './orders.ts';
 
 const LIMITS = { searched: 500_000, listed: 500, inDirectory: 10 } as const;
-/** /var/tmp is /tmp again, or as short-lived. */
+/** The mounts that are not searched. /var/tmp is either /tmp again, or just as short-lived. */
 const IGNORED = /^\/(?:proc|sys|dev|var\/tmp)(?:\/|$)/;
 
 /**
@@ -21,7 +21,7 @@ export function watchWrites(places: ExplorationOrders['places'], sinceMs: number
     );
     mounts.set(point, options.startsWith('rw') && !IGNORED.test(point) && !own.includes(point));
   }
-  /** Breadth first, so that a limit cuts off the deepest. */
+  /** Walks the writable mounts breadth first, so that the limit cuts off the deepest entries. */
   function* walk(): Generator<readonly [path: string, entry: Dirent]> {
     const directories = [...mounts].flatMap(([point, isWritable]) => (isWritable ? point : []));
     let left: number = LIMITS.searched;
@@ -70,7 +70,7 @@ export function watchWrites(places: ExplorationOrders['places'], sinceMs: number
 
 const entriesOf = (path: string): Dirent[] => orNone(() => readdirSync(path, { withFileTypes: true })) ?? [];
 
-/** The app still runs, and may delete or close any path meanwhile. */
+/** Returns `undefined` if a read fails. The app still runs, and may delete or close any path meanwhile. */
 function orNone<T>(read: () => T): T | undefined {
   try {
     return read();

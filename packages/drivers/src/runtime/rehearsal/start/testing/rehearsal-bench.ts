@@ -138,7 +138,7 @@ export class RehearsalBench extends Bench {
     return this.driver.rehearse(this.request(launch, health, more), new AbortController().signal);
   }
 
-  /** Starts in the living state. */
+  /** How many starts the live state has recorded. */
   starts(): number {
     const database = new DatabaseSync(join(this.state.root, 'app.db'));
     const n = database.prepare('SELECT count(*) AS n FROM starts').get()?.['n'];
