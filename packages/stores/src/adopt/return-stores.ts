@@ -25,7 +25,8 @@ export async function whyNoWayBack({ original }: ForeignStore): Promise<Refusal 
   const above = dirname(original);
   try {
     await access(above, constants.W_OK | constants.X_OK);
-    const [own, directory] = [await lstat(original), await lstat(above)];
+    const own = await lstat(original);
+    const directory = await lstat(above);
     if (own.isDirectory() && own.dev !== directory.dev) {
       const remedy = 'Name the databases and directories inside it with --store ID=PATH.';
       return refusal('adopt-unsupported', `${original} is a mount point, so it could not be replaced.`, { remedy });

@@ -19,7 +19,8 @@ export interface BackupCounts {
 /** Counts what an unpacked backup holds, apart from the rows of a dump. */
 export function countUnpacked(copy: string, state: StateContract): BackupCounts {
   const stores = new Set(backedUpStores(state).map(({ path }) => path));
-  let [entries, files] = [0, 0];
+  let entries = 0;
+  let files = 0;
   using top = pinDirectory(copy, '.');
   for (const { path, status } of top === null ? [] : walk(top)) {
     if (path !== '.') entries += 1;

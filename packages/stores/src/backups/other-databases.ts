@@ -76,7 +76,8 @@ export async function otherDatabases(
   sources?: SecretSources,
   snapshots: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const [{ environment, secrets }, hosts] = [launch, ownHosts(launch)];
+  const { environment, secrets } = launch;
+  const hosts = ownHosts(launch);
   const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value, hosts)] as const);
   const secret = (await Promise.all(secrets.map((one) => settingsOf(one, sources)))).flat();
   const notes = [...new Map([...plain, ...secret])].flatMap(([name, value]) => {

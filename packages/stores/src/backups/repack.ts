@@ -56,7 +56,8 @@ async function newManifest({ from, upload }: RepackOrders): Promise<Outcome<Back
   const given = await readManifest(from);
   const why = upload && (whyNotTaken(given, upload) ?? whyNoRoom(given, dirname(from)));
   if (why) return refused(why);
-  const [content, flaws] = [new ContentDigest(), new Set(given.flaws)];
+  const content = new ContentDigest();
+  const flaws = new Set(given.flaws);
   let holeBytes = 0;
   await readArchive(from, {
     ...NOWHERE,

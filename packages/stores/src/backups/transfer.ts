@@ -55,7 +55,8 @@ export async function keepUploadedBackup(
   signal: AbortSignal,
 ): Promise<Outcome<BackupFile>> {
   const { scratch } = driver;
-  const [received, draft] = [join(scratch.pathOf(id), 'received'), join(directory, `.${id}.partial`)];
+  const received = join(scratch.pathOf(id), 'received');
+  const draft = join(directory, `.${id}.partial`);
   async function verify(stop: AbortSignal): Promise<Outcome<BackupFile>> {
     const orders = { kind: 'repack', from: received, file: draft, upload } as const;
     const packed = await runArchiver(orders, scratch.contextOf(id, stop));
@@ -95,7 +96,8 @@ async function* whileRoomIn(directory: string, chunks: AsyncIterable<Uint8Array>
 
 async function requireRoom(directory: string, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(directory);
-  const [needed, free] = [Math.ceil((bytes + SPARE_BYTES) / MIB), Math.floor((bavail * bsize) / MIB)];
+  const needed = Math.ceil((bytes + SPARE_BYTES) / MIB);
+  const free = Math.floor((bavail * bsize) / MIB);
   if (needed <= free) return;
   throw Object.assign(new Error(`it needs ${needed} MiB of free disk space, and there are ${free}`), {
     code: 'ENOSPC',

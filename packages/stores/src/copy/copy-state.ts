@@ -42,7 +42,9 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   if (!isKept) return { kind: 'copied', bytes };
   const damage = damageIn(to, orders, report.warnings);
   if (damage !== null) return { kind: 'failed', because: damage };
-  const [omissions, warnings, servers] = [report.omissions.texts, report.warnings.texts, report.servers.texts];
+  const omissions = report.omissions.texts;
+  const warnings = report.warnings.texts;
+  const servers = report.servers.texts;
   const rows = countRowsIn(to, orders.stores);
   return { kind: 'copied', bytes, losses: report.losses.all, omissions, warnings, servers, rows };
 }

@@ -36,7 +36,8 @@ export function* walk(
     for (const own of listed?.map((name) => Buffer.from(name)) ?? namesOf(directory)) {
       entries += 1;
       if (entries > ENTRIES_LIMIT) throw new Error(`${readlinkSync(top.path)} has more than ${ENTRIES_LIMIT} entries`);
-      const [name, path] = [`${directory.path}/${own.toString()}`, join(above, own.toString())];
+      const name = `${directory.path}/${own.toString()}`;
+      const path = join(above, own.toString());
       if (!isUtf8(own)) {
         onOddName?.(path);
         continue;

@@ -7,8 +7,12 @@ const BLOCK_BYTES = 4_096;
 /** How much is compared at once. It is small enough for both buffers to stay in the processor's cache. */
 const CHUNK_BYTES = 262_144;
 /** See ioctl_ficlonerange(2), lseek(2) and fallocate(2). */
-const [FICLONERANGE, SEEK_DATA, SEEK_HOLE, PUNCH_HOLE] = [0x4020_940dn, 3, 4, 3];
-const [wanted, present] = [Buffer.allocUnsafe(CHUNK_BYTES), Buffer.allocUnsafe(CHUNK_BYTES)];
+const FICLONERANGE = 0x4020_940dn;
+const SEEK_DATA = 3;
+const SEEK_HOLE = 4;
+const PUNCH_HOLE = 3;
+const wanted = Buffer.allocUnsafe(CHUNK_BYTES);
+const present = Buffer.allocUnsafe(CHUNK_BYTES);
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 export interface BlockWatch {
@@ -18,7 +22,8 @@ export interface BlockWatch {
 
 /** Shares the blocks if the file system can. Otherwise compares the files, and writes the blocks that differ. */
 export function copyBlocks(source: number, target: number, watch: BlockWatch): void {
-  const [status, had] = [fstatSync(source), fstatSync(target).size];
+  const status = fstatSync(source);
+  const had = fstatSync(target).size;
   const { size } = status;
   if (had !== size) ftruncateSync(target, size);
   if (size === 0 || shareBlocks(source, target)) return;

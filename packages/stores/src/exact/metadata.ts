@@ -29,7 +29,9 @@ export const metadataOf = (path: Buffer, { uid, gid, mode, mtimeMs }: Stats): Me
 });
 
 function attributesOf(path: Buffer): Attributes {
-  const [calls, file, size] = [systemCalls(), withZero(path), BigInt(ATTRIBUTE_BYTES)];
+  const calls = systemCalls();
+  const file = withZero(path);
+  const size = BigInt(ATTRIBUTE_BYTES);
   const attributes = new Map<string, string>();
   const listed = Number(calls?.llistxattr(file, scratch, size) ?? 0);
   if (calls === null || listed <= 0) return attributes;
@@ -63,7 +65,9 @@ export function applyMetadata(path: Buffer, wanted: Metadata): boolean {
 }
 
 function applyAttributes(path: Buffer, wanted: Attributes): 'same' | 'changed' | 'refused' {
-  const [calls, file, present] = [systemCalls(), withZero(path), attributesOf(path)];
+  const calls = systemCalls();
+  const file = withZero(path);
+  const present = attributesOf(path);
   const surplus = [...present.keys()].filter((name) => !wanted.has(name));
   const differing = [...wanted].filter(([name, value]) => present.get(name) !== value);
   // A security module may keep its own label.

@@ -87,7 +87,8 @@ class Pass {
 
   /** Mirrors a directory. `path` is empty for the top, and otherwise begins with a slash. */
   async directory(source: SyncPinned, path: RawPath, last: MirrorEntry | undefined): Promise<MirrorEntry> {
-    const [copy, changesBefore] = [bytesOf(this.#to + path), this.changes];
+    const copy = bytesOf(this.#to + path);
+    const changesBefore = this.changes;
     const isTrusted = last?.children !== undefined && !this.#orders.checksCopy;
     if (!isTrusted && statusOf(copy)?.isDirectory() !== true) {
       await this.#remove(copy);
@@ -114,7 +115,8 @@ class Pass {
     process.chdir(source.path);
     for (const name of names) {
       this.#orders.onChunk(0, 0);
-      const [path, last] = [`${above}/${name}`, known.get(name)];
+      const path = `${above}/${name}`;
+      const last = known.get(name);
       const status = statusOf(bytesOf(name));
       if (status === undefined || !this.#isCopied(path, status)) {
         if (status === undefined || last !== undefined || statusOf(bytesOf(this.#to + path)) !== undefined)
@@ -161,7 +163,8 @@ class Pass {
    * meanwhile.
    */
   async #leaf(name: RawPath, path: RawPath, status: Stats, last: MirrorEntry | undefined): Promise<MirrorEntry | null> {
-    const [copy, key] = [bytesOf(this.#to + path), `${status.dev} ${stampOf(status)}`];
+    const copy = bytesOf(this.#to + path);
+    const key = `${status.dev} ${stampOf(status)}`;
     const hasLinks = status.isFile() && status.nlink > 1;
     const first = hasLinks ? this.#linked.get(key) : undefined;
     if (first !== undefined) {

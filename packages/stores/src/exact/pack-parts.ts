@@ -72,7 +72,8 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const parts = [{ name: CHANGES, digest: changes.digest, without: [] as string[] }];
   const size = { entries: changes.entries, contentBytes: changes.contentBytes, holeBytes: changes.holeBytes ?? 0 };
   for (const { part, stamps, used } of uses) {
-    const [from, to] = [join(shared, part.name), join(file, part.name)];
+    const from = join(shared, part.name);
+    const to = join(file, part.name);
     // Some file systems have no hard links.
     await link(from, to).catch(() => copyFile(from, to).then(() => syncToDisk(to)));
     const own = new Set(used.map(({ path }) => path));
@@ -110,7 +111,8 @@ async function survey(root: string, parts: readonly SharedPart[]): Promise<{ use
   const fresh: ScannedEntry[] = [];
   for (const one of walkTree(root, PROJECT_STORE.path)) {
     if (!one.status.isFile() || one.status.nlink > 1) continue;
-    const [path, stamp] = [encodePath(one.path), stampOf(one.status)];
+    const path = encodePath(one.path);
+    const stamp = stampOf(one.status);
     const before = known.get(path);
     const [, old = stamp, digest = ''] = before?.entry ?? [];
     const isHeld =

@@ -35,7 +35,8 @@ export function typeOf(status: Stats): ArchiveEntry['type'] | null {
 export function* exactSources(root: string, takes: (path: string) => boolean = () => true): Generator<ArchiveSource> {
   const firstNames = new Map<string, string>();
   for (const { path: raw, file, status } of walkTree(root, PROJECT_STORE.path)) {
-    const [path, own] = [encodePath(raw), typeOf(status)];
+    const path = encodePath(raw);
+    const own = typeOf(status);
     if (own === null || !takes(path)) continue;
     const inode = own === 'file' && status.nlink > 1 ? `${status.dev} ${status.ino}` : null;
     const first = inode === null ? undefined : firstNames.get(inode);

@@ -88,7 +88,8 @@ export class MysqlAccess {
 
   #databaseOf(state: StateContract, admin: MysqlAddress): MysqlDatabase {
     const { fleet, key, clock, secrets } = this.#options;
-    const [name, session] = [state.stateId, this.#sessions.of(JSON.stringify(admin), state.root)];
+    const name = state.stateId;
+    const session = this.#sessions.of(JSON.stringify(admin), state.root);
     const passwordOf = (use: string): string => derivedPassword(key, 'mysql', `${name} ${use}`);
     return {
       fleet,

@@ -7,6 +7,7 @@ const COLUMNS = `SELECT TABLE_NAME AS owner, COLUMN_NAME AS name, COLUMN_TYPE AS
   WHERE TABLE_SCHEMA = ? ORDER BY 1, 2`;
 const TABLES = `SELECT TABLE_NAME AS name, TABLE_TYPE AS type, ENGINE AS engine FROM information_schema.TABLES
   WHERE TABLE_SCHEMA = ? ORDER BY 1`;
+/** Lists the indexes and the foreign keys. `owner` is their table, and `goal` the table to which a key refers. */
 const KEYS = [
   `SELECT TABLE_NAME AS owner, INDEX_NAME AS name, IF(NON_UNIQUE, 'index', 'unique index') AS kind, '' AS goal,
     GROUP_CONCAT(COLUMN_NAME ORDER BY SEQ_IN_INDEX) AS list FROM information_schema.STATISTICS
@@ -15,6 +16,7 @@ const KEYS = [
     GROUP_CONCAT(COLUMN_NAME ORDER BY ORDINAL_POSITION) AS list FROM information_schema.KEY_COLUMN_USAGE
     WHERE TABLE_SCHEMA = ? AND REFERENCED_TABLE_NAME IS NOT NULL GROUP BY 1, 2, 4 ORDER BY 1, 2`,
 ];
+/** Lists the objects whose changes are only reported, each with a digest of its definition. */
 const OTHERS = [
   ["'view '", 'TABLE_NAME', 'VIEW_DEFINITION', 'VIEWS', 'TABLE'],
   ["LOWER(ROUTINE_TYPE), ' '", 'ROUTINE_NAME', 'ROUTINE_DEFINITION', 'ROUTINES', 'ROUTINE'],
@@ -26,32 +28,40 @@ const OTHERS = [
     FROM information_schema.${table} WHERE ${prefix}_SCHEMA = ? ORDER BY 1, 2`,
 );
 
+/** A row of any query above. It has only the fields that its query selects. */
 type Found = Record<'owner' | 'name' | 'type' | 'kind', string> &
   Record<'nullable' | 'value' | 'extra' | 'collation' | 'engine' | 'goal' | 'list' | 'digest', string | null>;
 
+/** Reads a database's schema in the shape that `compareCatalogs` judges. */
 export async function readMysqlCatalog({ session, name: database }: MysqlDatabase): Promise<Catalog> {
   async function ask(...queries: readonly string[]): Promise<Found[]> {
     const rows: Found[] = [];
     for (const query of queries) rows.push(...(await session.query<Found>(query, [database])));
     return rows;
   }
-  const [tables, columns, keys] = [await ask(TABLES), await ask(COLUMNS), await ask(...KEYS)];
-  const [columnsOf, keysOf] = [columns, keys].map((all) => Map.groupBy(all, ({ owner }) => owner));
-  const storageOf = ({ name, engine }: Found): string =>
-    `${engine} ${[...new Set(columnsOf?.get(name)?.flatMap(({ collation }) => collation ?? []))].toSorted().join()}`;
+  const tables = await ask(TABLES);
+  const columns = await ask(COLUMNS);
+  const keys = await ask(...KEYS);
+  const columnsOf = Map.groupBy(columns, ({ owner }) => owner);
+  const keysOf = Map.groupBy(keys, ({ owner }) => owner);
+  const storageOf = ({ name, engine }: Found): string => {
+    const collations = new Set(columnsOf.get(name)?.flatMap(({ collation }) => collation ?? []));
+    return `${engine} ${[...collations].toSorted().join()}`;
+  };
+
   return {
     schema: 'idunn.mysql-catalog/v1',
     tables: tables.map(({ name, type }) => ({
       name,
       kind: type === 'VIEW' ? 'view' : 'table',
-      columns: (columnsOf?.get(name) ?? []).map((column) => ({
+      columns: (columnsOf.get(name) ?? []).map((column) => ({
         name: column.name,
         // The width of an integer is only for display.
         type: column.type.replace(/int\(\d+\)/, 'int').replace(/^int\b/, 'integer'),
         notNull: column.nullable === 'NO',
         default: /auto_increment|(?:STORED|VIRTUAL) GENERATED/.exec(column.extra ?? '')?.[0] ?? defaultOf(column),
       })),
-      constraints: (keysOf?.get(name) ?? [])
+      constraints: (keysOf.get(name) ?? [])
         .filter(({ kind }) => kind !== 'index')
         .map((key) => ({ ...namesOf(key), definition: `${key.kind} ${key.list} ${key.goal}` })),
     })),
@@ -78,9 +88,11 @@ export async function rememberCatalog(db: MysqlDatabase, release: Digest, catalo
     'INSERT INTO idunn_states.catalog VALUES (?, ?, ?, NOW(6)) ON DUPLICATE KEY UPDATE used_at = NOW(6)',
     [name, release, JSON.stringify(catalog)],
   );
+
   const kept = 'SELECT digest FROM idunn_states.catalog WHERE id = ? ORDER BY used_at DESC LIMIT ?';
   const prune = `DELETE FROM idunn_states.catalog WHERE id = ? AND digest NOT IN (SELECT digest FROM (${kept}) kept)`;
   await session.query(prune, [name, name, CATALOG_LIMIT]);
+
   const first = 'SELECT catalog FROM idunn_states.catalog WHERE id = ? AND digest = ?';
   const [row] = await session.query<{ catalog: string }>(first, [name, release]);
   return catalogSchema.parse(JSON.parse(row?.catalog ?? ''));

@@ -105,7 +105,8 @@ export async function withLoadedDump<T>(
   signal: AbortSignal,
   work: (loaded: LoadedDump) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  const [neededBytes, freeBytes] = [file ? (await stat(file)).size * DISK_FACTOR : 0, await places.freeBytes()];
+  const neededBytes = file ? (await stat(file)).size * DISK_FACTOR : 0;
+  const freeBytes = await places.freeBytes();
   if (neededBytes > freeBytes)
     return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
   await using undo = new AsyncDisposableStack();
@@ -168,6 +169,7 @@ export async function withEmptyDatabase<T>(
 
 export function copyFailed(error: unknown, signal: AbortSignal): Outcome<never> {
   const because = signal.aborted ? 'it was withdrawn' : messageOf(error);
-  const [reason, remedy] = [`The rehearsal on a copy of the database stopped: ${because}.`, remedyFor(because)];
+  const reason = `The rehearsal on a copy of the database stopped: ${because}.`;
+  const remedy = remedyFor(because);
   return refused(refusal('mysql-copy-failed', reason, remedy === null ? {} : { remedy }));
 }

@@ -25,7 +25,8 @@ const PAIRS: readonly (readonly [RegExp, RegExp])[] = [
  * end, such as one from `mysqldump --compact`.
  */
 export async function readToEnd(bytes: DumpBytes, take: (text: string) => Promise<void>): Promise<'whole' | 'unknown'> {
-  let [head, tail] = ['', ''];
+  let head = '';
+  let tail = '';
   async function* watched(): DumpBytes {
     for await (const chunk of bytes) {
       head += chunk.toString('latin1', 0, EDGE_BYTES - head.length);
@@ -34,7 +35,9 @@ export async function readToEnd(bytes: DumpBytes, take: (text: string) => Promis
     }
   }
   const awaited = new Set<RegExp>();
-  let [saved, hasRestored, hasContent] = [undefined as string | undefined, false, false];
+  let saved = undefined as string | undefined;
+  let hasRestored = false;
+  let hasContent = false;
   for await (const text of statementsOf(watched())) {
     const start = text
       .slice(0, EDGE_BYTES)

@@ -51,7 +51,8 @@ const isText = (inside: string, charset: string): boolean =>
 export function* inPieces(insert: string, charset: string): Iterable<string> {
   const pieces = new Pieces();
   const starts = /(?:\b_(\w+) ?)?(?:\b0x([\da-f]+)|\bx'([\da-f]*)'|['"`])/gi;
-  let [rest, copied] = ['', 0];
+  let rest = '';
+  let copied = 0;
   for (let found = starts.exec(insert); found !== null; found = starts.exec(insert)) {
     const [start, introducer, number, digits = number] = found;
     const from = starts.lastIndex;

@@ -89,7 +89,9 @@ function warnOfNames(program: string, names: LoadedNames): readonly string[] {
 
 async function run(session: Session, script: DumpBytes, own: string): Promise<Loaded> {
   const programs: StoredStatement[] = [];
-  let [chosen, isSystem, programBytes] = [null as string | null, false, 0];
+  let chosen = null as string | null;
+  let isSystem = false;
+  let programBytes = 0;
   async function program(text: string, trial = text): Promise<void> {
     programBytes += text.length;
     if (programBytes > PROGRAM_LIMIT_BYTES) throw new Error('its views and stored programs have more than 64 MiB');

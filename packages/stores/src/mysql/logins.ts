@@ -61,7 +61,8 @@ export async function lockOut(
   role: Role,
   limitMs = LOCK_OUT_LIMIT_MS,
 ): Promise<Outcome<'locked-out'>> {
-  const [login, untilMs] = [loginOf(db, role), db.clock.monotonicMs() + limitMs];
+  const login = loginOf(db, role);
+  const untilMs = db.clock.monotonicMs() + limitMs;
   await setPassword(db, login);
   const others = 'SELECT ID AS id FROM information_schema.PROCESSLIST WHERE USER = ? AND ID <> CONNECTION_ID()';
   const isOver = await withSession(

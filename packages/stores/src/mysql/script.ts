@@ -14,9 +14,11 @@ export type LoadStep =
 
 /** How much of a statement the loader examines. All that it changes lies before the statement's body. */
 const HEAD_BYTES = 2_048;
+/** Builds a pattern for the start of a statement, in which a space stands for any white space. */
 const pattern = (source: string): RegExp =>
   new RegExp(String.raw`^\s*${source.replaceAll(' ', String.raw`\s+`)}`, 'di');
 
+/** The statements that would act on the whole server, or drop a database. */
 const SERVER_WIDE = pattern(
   String.raw`(?:SET (?:@@GLOBAL\.|GLOBAL\b|(?:@@)?(?:SESSION\.)?SQL_LOG_BIN\b)|DROP (?:DATABASE|SCHEMA)\b` +
     String.raw`|CHANGE (?:MASTER|REPLICATION)\b|(?:START|STOP) (?:SLAVE|REPLICA)\b|FLUSH\b)`,
@@ -24,6 +26,10 @@ const SERVER_WIDE = pattern(
 const USE = pattern(`USE (${NAME})`);
 const DATABASE = pattern(`(CREATE|ALTER) (?:DATABASE|SCHEMA) (?:IF NOT EXISTS )?(${NAME})`);
 const CHARACTERS = /\b(?:CHARACTER\s+SET|CHARSET|COLLATE)[\s=]+\w+/gi;
+/**
+ * A statement about a view or a stored program. The groups are the definer, the database before a trigger's name, the
+ * database before its table, and an event's `ENABLE`.
+ */
 const PROGRAM = pattern(
   String.raw`(?:CREATE|ALTER|DROP) (?:OR REPLACE )?(?:ALGORITHM\s*=\s*\w+ )?` +
     String.raw`(DEFINER\s*=\s*${NAME}(?:@(?:${NAME}|[\w.]+)|\(\))? )?(?:SQL SECURITY \w+ )?(?:AGGREGATE )?` +
@@ -33,6 +39,7 @@ const PROGRAM = pattern(
 /** MariaDB may name the database of a sequence in a column's default. */
 const SEQUENCE = /^( {2}`.* DEFAULT \(?nextval\()`[^`]+`\./gm;
 
+/** A statement that creates a view or a stored program. The groups are its kind, its name, and a trigger's table. */
 const CREATED = new RegExp(
   String.raw`^\s*CREATE\b[^]*?\s(VIEW|TRIGGER|EVENT|FUNCTION|PROCEDURE|PACKAGE(?: BODY)?)\s+` +
     String.raw`(?:IF NOT EXISTS\s+)?(${NAME})(?:\s+(?:BEFORE|AFTER)\s[^]*?\sON\s+(${NAME}))?`,
@@ -68,6 +75,7 @@ export function stepOf(text: string): LoadStep {
   const head = headOf(text);
   if (DUMP_MODE.test(text.slice(0, HEAD_BYTES))) return { kind: 'run', text: text.replace(DUMP_MODE, ROWS_MODE) };
   if (SERVER_WIDE.test(head)) return { kind: 'skip' };
+
   const [, used] = USE.exec(head) ?? [];
   if (used !== undefined) return { kind: 'database', name: unquoted(used) };
   const [start, verb, name] = DATABASE.exec(head) ?? [];
@@ -78,16 +86,21 @@ export function stepOf(text: string): LoadStep {
       return { kind: 'database', name: unquoted(name), ...(options && { options }) };
     return options ? { kind: 'program', text: options, trial: options } : { kind: 'skip' };
   }
+
   const [whole, definer, ofTrigger, ofTable, enable] = PROGRAM.exec(head)?.indices ?? [];
   if (whole === undefined)
     return { kind: 'run', text: text.startsWith('CREATE TABLE ') ? text.replace(SEQUENCE, '$1') : text };
-  const cut = (from: string): string =>
-    [ofTable, ofTrigger, definer].reduce((all, at) => {
-      // The marks of comments stay.
-      const kept = at && (all.slice(...at).match(/\s*\*\/[^]*$|\s+$/)?.[0] ?? '');
-      return at ? all.slice(0, at[0]) + kept + all.slice(at[1]) : all;
-    }, from);
+  // The last range is cut first, so that the positions of the others stay valid.
+  const cut = (from: string): string => [ofTable, ofTrigger, definer].reduce<string>(withoutRange, from);
   // An event must not change the rows while they wait to be put in place.
   const trial = enable ? `${text.slice(0, enable[0])}DISABLE${text.slice(enable[1])}` : text;
   return { kind: 'program', text: cut(text), trial: cut(trial) };
+}
+
+/** Cuts a range out of a statement. The end of a comment, or the space that ends the range, stays. */
+function withoutRange(text: string, range: readonly [number, number] | undefined): string {
+  if (range === undefined) return text;
+  const [start, end] = range;
+  const kept = text.slice(start, end).match(/\s*\*\/[^]*$|\s+$/)?.[0] ?? '';
+  return text.slice(0, start) + kept + text.slice(end);
 }

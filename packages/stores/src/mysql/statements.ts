@@ -46,7 +46,9 @@ const tokensFor = (delimiter: string): RegExp =>
  * inside a statement.
  */
 export async function* statementsOf(bytes: DumpBytes): AsyncGenerator<string> {
-  let [text, tokens, hasEscapes] = ['', tokensFor(';'), true];
+  let text = '';
+  let tokens = tokensFor(';');
+  let hasEscapes = true;
   function* take(): Generator<string> {
     for (let at = 0; ; ) {
       const delimiter = matchAt(DELIMITER, text, at);

@@ -56,7 +56,8 @@ export function createMysqlStore(deps: MysqlStoreDeps): ServerStorePort {
       const fit = await access.inTurn(state, checkFit);
       if (!fit.ok) return fit;
       return access.use(state, async (source) => {
-        const [row, likeness] = [await ensureRow(source), await likenessOf(source, path)];
+        const row = await ensureRow(source);
+        const likeness = await likenessOf(source, path);
         if (!row.ok) return row;
         if (!likeness.ok) return likeness;
         const order = { source, likeness: likeness.value, exists: row.value.database === 'present' };

@@ -40,7 +40,8 @@ function templateOf(program: MysqlProgram, settings: MysqlSettings, root: string
   const { file, product, major, minor } = program;
   const name = `${product}${major}.${minor}.${settings['lower_case_table_names'] ?? 0}`;
   return keptTemplate(root, name, file, async (draft, data) => {
-    const [user, top] = [serverUser(), dirname(dirname(file))];
+    const user = serverUser();
+    const top = dirname(dirname(file));
     if (user !== null) await giveTo(draft, user);
     const script = findProgram('mariadb-install-db', ['bin', 'scripts'].map((one) => join(top, one)).join(delimiter));
     const ofMariadb = [`--basedir=${top}`, '--auth-root-authentication-method=normal', '--skip-test-db', '--force'];

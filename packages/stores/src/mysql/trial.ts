@@ -30,7 +30,8 @@ export async function withTrialCopy<T>(
   attempt: (copy: TrialDatabase) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   await using undo = new AsyncDisposableStack();
-  const [{ name, clock }, { version, server }] = [source, likeness];
+  const { name, clock } = source;
+  const { version, server } = likeness;
   const beganMs = clock.monotonicMs();
   const { db, scratch, fill } = await emptyCopy(source, likeness, { places, undo, signal });
   const leftOut = selection.leftOut.map((table) => table.name);
@@ -38,7 +39,8 @@ export async function withTrialCopy<T>(
   const dump = exists ? await writeDump(source, { file, signal, leftOut }) : null;
   const access = await fill(dump && file);
   const copyMs = Math.round(clock.monotonicMs() - beganMs);
-  const [before, filled] = [await readMysqlCatalog(db), await tablesWithRows(db)];
+  const before = await readMysqlCatalog(db);
+  const filled = await tablesWithRows(db);
   async function endSessions(): Promise<void> {
     await lockOut(db, 'app');
     await openLogin(db, 'app', new URL(access.url).password);
@@ -54,14 +56,16 @@ export async function withTrialCopy<T>(
     whyBusy: () => whyBusy(source),
     async differences() {
       const broken = (await brokenViews(db)).filter((view) => !dump?.brokenViews.includes(view));
-      const [used, wanted] = [titleOf(server), titleOf(version)];
+      const used = titleOf(server);
+      const wanted = titleOf(version);
       return [
         ...broken.map((view) => `The migration breaks the view ${view}. Replace or drop it in a migration.`),
         ...(used === wanted ? [] : [`The rehearsal ran on ${used}, not on ${wanted}.`]),
       ];
     },
     async emptiedTables() {
-      const [all, withRows] = [await tablesOf(db), await tablesWithRows(db)];
+      const all = await tablesOf(db);
+      const withRows = await tablesWithRows(db);
       return all.map((table) => table.name).filter((table) => filled.includes(table) && !withRows.includes(table));
     },
     async watch(what) {

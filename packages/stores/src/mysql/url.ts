@@ -31,7 +31,8 @@ export function parseAdminUrl(text: string, secret: string): Outcome<MysqlAddres
   const tls = TLS_MODES.find((one) => one === (mode?.toUpperCase() ?? (authority && 'VERIFY_CA')));
   if (Object.keys(others).length > 0 || (mode !== undefined && tls === undefined)) return unfit;
   try {
-    const [user, password] = [decodeURIComponent(url.username), decodeURIComponent(url.password)];
+    const user = decodeURIComponent(url.username);
+    const password = decodeURIComponent(url.password);
     // To MySQL's clients, `localhost` means a socket.
     const host = url.hostname === 'localhost' ? '127.0.0.1' : url.hostname.replace(/^\[|\]$/g, '');
     const port = Number(url.port || 3_306);

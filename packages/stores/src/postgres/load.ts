@@ -34,10 +34,8 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
   const owner = databaseOf(state);
   const dump = file === null ? null : await openDump(file, owner, await inSession(adminUrl, majorOf));
   if (dump?.ok === false) return dump;
-  // A superuser gives an extension to new databases by creating it in template1.
-  const needed = dump?.value.outline.extensions ?? [];
-  const given = needed.length === 0 ? [] : await untrustedIn(formatUrl({ ...parseUrl(adminUrl), dbname: 'template1' }));
-  const template = needed.some((one) => given?.includes(one) ?? true) ? 'template1' : 'template0';
+
+  const template = await templateFor(adminUrl, dump?.value.outline.extensions ?? []);
   const { settings, differences, isFirst } = await inSession(adminUrl, async (session) => ({
     differences: await create(session, request, template, dump?.value.outline),
     settings: await withUserSuffix({ ...parseUrl(adminUrl), dbname: name }, session),
@@ -46,7 +44,9 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
   const admin = formatUrl(settings);
   await openPublicSchema(admin, owner);
   if (dump === null) return ok([`The backup holds no database, so ${owner} begins empty.`]);
-  const [role, password] = [identifier(name), randomBytes(24).toString('hex')];
+
+  const role = identifier(name);
+  const password = randomBytes(24).toString('hex');
   await inSession(adminUrl, async (session) =>
     session.query(`CREATE ROLE ${role} LOGIN ${await passwordClause(session, password)} IN ROLE ${identifier(owner)};
       DO ${literal(`BEGIN ${joinRole(name)} END`)}; ALTER ROLE ${role} SET role = ${identifier(owner)}`),
@@ -59,6 +59,13 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
   return ok([...differences, ...filled.value.warnings]);
 }
 
+/** Chooses `template1` if it may hold one of the extensions. A superuser gives them to new databases that way. */
+async function templateFor(adminUrl: string, extensions: readonly string[]): Promise<'template0' | 'template1'> {
+  if (extensions.length === 0) return 'template0';
+  const given = await untrustedIn(formatUrl({ ...parseUrl(adminUrl), dbname: 'template1' }));
+  return given === null || extensions.some((one) => given.includes(one)) ? 'template1' : 'template0';
+}
+
 /** Reads an archive with the oldest `pg_restore` that fits both the server and its format. Throws if it is damaged. */
 export async function openDump(path: string, owner: string, reader: number | Programs): Promise<Outcome<Dump>> {
   const file = await openDumpFile(path);
@@ -69,6 +76,7 @@ export async function openDump(path: string, owner: string, reader: number | Pro
     if (!outline.hasTables) throw new Error('its SQL creates no table');
     return ok({ outline, statements });
   }
+
   const isGiven = typeof reader !== 'number';
   const installed = isGiven ? [reader] : (await installedPrograms('client')).filter(({ major }) => major >= reader);
   for (const programs of installed) {
@@ -79,6 +87,7 @@ export async function openDump(path: string, owner: string, reader: number | Pro
       if (!messageOf(error).includes('unsupported version')) throw error;
     }
   }
+
   const found = await findPrograms(isGiven ? reader.major : reader, 'client');
   if (!found.ok) return found;
   const reason = `A newer pg_dump wrote the dump, and this machine has only PostgreSQL ${installed.at(-1)?.major}.`;
@@ -104,13 +113,12 @@ async function create(
   const isRecorded = 'ENCODING' in origin;
   const like = (): Promise<void> => createLike(session, state, name, template);
   await (isRecorded ? createLike(session, state, name, template, readable(options)).catch(like) : like());
-  const [is] = await session.query<Record<string, string | null>>(PRESENT, [name]);
-  if (outline === undefined || is === undefined) return [];
-  const described = (...parts: readonly (string | null | undefined)[]): string =>
-    [...new Set(parts.flatMap((part) => part?.replaceAll("'", '').replace(/\.utf-?8/i, '.UTF-8') ?? []))].join(', ');
+
+  const [created] = await session.query<Record<string, string | null>>(PRESENT, [name]);
+  if (outline === undefined || created === undefined) return [];
   const { ENCODING, LOCALE, LC_COLLATE = LOCALE, LC_CTYPE = LOCALE, ICU_LOCALE, BUILTIN_LOCALE } = origin;
-  const before = described(ENCODING, LC_COLLATE, LC_CTYPE, ICU_LOCALE ?? BUILTIN_LOCALE);
-  const now = described(is['encoding'], is['collation'], is['ctype'], is['provided']);
+  const before = describeLocale(ENCODING, LC_COLLATE, LC_CTYPE, ICU_LOCALE ?? BUILTIN_LOCALE);
+  const now = describeLocale(created['encoding'], created['collation'], created['ctype'], created['provided']);
   if (!isRecorded) {
     return [
       `The dump records no locale, time zone or search path, so the database has ${now} and this server’s settings. ` +
@@ -123,4 +131,10 @@ async function create(
     `The database had the encoding and locale ${before}. ${cause}, so it now has ${now}, ` +
       'and may sort text and compare case differently.',
   ];
+}
+
+/** Joins an encoding and locales for a message, with one spelling of UTF-8 and without repeats. */
+function describeLocale(...parts: readonly (string | null | undefined)[]): string {
+  const names = parts.flatMap((part) => part?.replaceAll("'", '').replace(/\.utf-?8/i, '.UTF-8') ?? []);
+  return [...new Set(names)].join(', ');
 }

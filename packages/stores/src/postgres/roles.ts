@@ -64,7 +64,8 @@ export const stopIfSpent = ({ name }: LoginRole): string =>
  * member, Idunn may end its sessions.
  */
 export async function createRole(db: StateDatabase, role: LoginRole): Promise<string> {
-  const [name, owner] = [identifier(role.name), identifier(db.name)];
+  const name = identifier(role.name);
+  const owner = identifier(db.name);
   const asOwner = `GRANT ${owner} TO ${name}; ALTER ROLE ${name} SET role = ${owner};`;
   return `${listRole(db, role, 'open')}
     IF FOUND THEN

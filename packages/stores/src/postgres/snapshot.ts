@@ -34,7 +34,8 @@ export async function dumpState(
   { state, work, about }: SnapshotOrder,
   signal: AbortSignal,
 ): Promise<Outcome<StoreSnapshot>> {
-  const [directory, isPaused] = [join(work, 'dump'), !['manual', 'scheduled'].includes(about.kind)];
+  const directory = join(work, 'dump');
+  const isPaused = !['manual', 'scheduled'].includes(about.kind);
   const url = await servers.adminUrl(state, databaseOf(state));
   if (!url.ok) return url;
   const found = await inSession(url.value, async (session) => ({

@@ -58,7 +58,8 @@ function* match<T extends { readonly name: string }>(
   cases: Cases<T>,
 ): Iterable<Difference> {
   const byKey = (all: readonly T[]): Map<string, T> => new Map(all.map((one) => [cases.key?.(one) ?? one.name, one]));
-  const [earlier, later] = [byKey(before), byKey(after)];
+  const earlier = byKey(before);
+  const later = byKey(after);
   for (const [key, old] of earlier) if (!later.has(key)) yield cases.dropped(old);
   for (const [key, next] of later) {
     const old = earlier.get(key);

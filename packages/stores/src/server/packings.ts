@@ -33,7 +33,8 @@ export async function* layersOf(
     if (/^(?:\xff\xfe|\xfe\xff)/.test(head))
       throw new Error('it is in UTF-16, as PowerShell’s > writes it; iconv -f UTF-16 -t UTF-8 converts plain SQL');
     yield { head, open };
-    const [packed, unpack] = [open, PACKINGS.find(([start]) => head.startsWith(start))?.[1]];
+    const packed = open;
+    const unpack = PACKINGS.find(([start]) => head.startsWith(start))?.[1];
     if (unpack === undefined) return;
     open = () => unpack(packed());
   }
@@ -48,7 +49,8 @@ function through(stream: NodeJS.ReadWriteStream, bytes: DumpBytes): DumpBytes {
 /** The output of a program that reads `bytes`. Throws with its error output if it fails. */
 export async function* filtered(bytes: DumpBytes, program: string, argv: readonly string[]): AsyncGenerator<Buffer> {
   const child = spawn(program, argv, { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C.UTF-8' } });
-  let [output, unread] = ['', ''];
+  let output = '';
+  let unread = '';
   child.stderr.on('data', (chunk: Buffer) => (output = `${output}${chunk.toString()}`.slice(0, STDERR_LIMIT)));
   child.on('error', () => (output = `the program ${program} is not installed`));
   const closed = new Promise((resolve) => child.once('close', resolve));

@@ -55,8 +55,12 @@ export class ServerPlaces {
   /** Makes one server's directories, which `undo` deletes. `scratch` is Idunn's, and the others are the server's. */
   async place(undo: AsyncDisposableStack, templateIn: (root: string) => Promise<string>) {
     await this.#makeRoots();
-    const [roots, id, user] = [this.#directories, randomBytes(4).toString('hex'), serverUser()];
-    const [data, scratch, sockets] = [join(roots.data, id), join(roots.data, `${id}-files`), join(roots.sockets, id)];
+    const roots = this.#directories;
+    const id = randomBytes(4).toString('hex');
+    const user = serverUser();
+    const data = join(roots.data, id);
+    const scratch = join(roots.data, `${id}-files`);
+    const sockets = join(roots.sockets, id);
     for (const directory of [data, scratch, sockets]) undo.defer(() => removeTree(directory));
     for (const directory of [scratch, sockets]) await makeDirectory(directory);
     if (user !== null) await giveTo(sockets, user);
@@ -88,7 +92,8 @@ export async function keptTemplate(
   const template = join(root, `${prefix}${ino}-${size}-${Math.floor(mtimeMs)}`);
   if (existsSync(template)) return template;
   for (const old of await namesIn(root)) if (old.startsWith(prefix)) await removeTree(join(root, old));
-  const [draft, owner] = [join(root, randomUUID()), serverUser()];
+  const draft = join(root, randomUUID());
+  const owner = serverUser();
   try {
     await makeDirectory(draft);
     await create(draft, join(draft, 'data'));

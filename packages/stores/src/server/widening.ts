@@ -12,7 +12,8 @@ export function widens(from: string, to: string): boolean {
   if (from.endsWith('[]') && to.endsWith('[]')) return widens(from.slice(0, -2), to.slice(0, -2));
   if (INTEGERS.includes(from)) return INTEGERS.indexOf(to) >= INTEGERS.indexOf(from);
   if (from === 'real') return to === 'double precision';
-  const [old, next] = [parse(from), parse(to)];
+  const old = parse(from);
+  const next = parse(to);
   if (old.base !== next.base) return false;
   // Six digits are the most that a time has, and the default.
   if (/^(?:time|timestamp|interval)\b/.test(old.base)) return next.size >= Math.min(old.size, 6);

@@ -39,7 +39,8 @@ function tableOf(query: Query, { type, name, sql }: Row): Table {
   const tokens = tokensOf(sql);
   try {
     const found = query('SELECT *, lower(name) AS id FROM pragma_table_xinfo(?) ORDER BY pk', name);
-    const [names, key] = [found.map(({ id }) => String(id)), found.filter(({ pk }) => pk !== 0)];
+    const names = found.map(({ id }) => String(id));
+    const key = found.filter(({ pk }) => pk !== 0);
     const rules = [
       ...(key.length === 0 ? [] : [['primary key', ...key.map(({ id }) => String(id))]]),
       ...uniqueIndexesOf(query, name),

@@ -92,7 +92,8 @@ interface Survey {
 function survey(state: StateContract): Survey {
   const { root } = state;
   const top = statSync(root, { bigint: true });
-  const [marker, claim] = [readMarker(root), readClaimFile(root)];
+  const marker = readMarker(root);
+  const claim = readClaimFile(root);
   if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
   const local = watchedIn(state).filter(({ kind }) => !isServerKind(kind));
   const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;

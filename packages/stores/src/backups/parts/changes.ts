@@ -89,7 +89,8 @@ export async function packChanges(
   const unchanged = JSON.parse(readFileSync(join(work, UNCHANGED), 'utf8')) as Unchanged;
   const changes = await writePart(copy, join(draft, CHANGES), facts.takenAt);
   for (const { name } of unchanged.parts) {
-    const [from, to] = [join(shared, name), join(draft, name)];
+    const from = join(shared, name);
+    const to = join(draft, name);
     // Some file systems have no hard links.
     const copyInstead = (): Promise<void> => copyFile(from, to).then(() => syncToDisk(to));
     await (isRehearsed ? symlink(from, to) : link(from, to).catch(copyInstead));

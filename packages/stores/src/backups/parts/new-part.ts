@@ -71,7 +71,8 @@ export async function planPart({ state, shared, work }: PartsOrders): Promise<'c
 function survey(state: ScannedState, parts: readonly SharedPart[]): { held: Held[]; fresh: ScannedEntry[] } {
   const known = new Map<string, Pick<Held, 'part' | 'entry'>>();
   for (const part of parts.toReversed()) for (const entry of part.entries) known.set(entry[0], { part, entry });
-  const [held, fresh]: [Held[], ScannedEntry[]] = [[], []];
+  const held: Held[] = [];
+  const fresh: ScannedEntry[] = [];
   scan(state, {
     plain(path, stamp, name) {
       // Skip a file whose ctime lies in the future, because a later write could get that same ctime.
@@ -93,7 +94,8 @@ async function differingOf(state: ScannedState, doubted: readonly Held[]): Promi
   if (doubted.length === 0) return [];
   await settle(state, doubted);
   const differing = new Map(doubted.map((one) => [one.path, one]));
-  const [{ listing }, stampOf] = [selectionOf(state, doubted), stampsOf(state)];
+  const { listing } = selectionOf(state, doubted);
+  const stampOf = stampsOf(state);
   for (const store of fileStores(state.stores)) {
     using top = pinDirectory(state.root, store.path);
     for (const { name, path } of top === null ? [] : walk(top, undefined, onlyIn(store.path, listing))) {
@@ -130,7 +132,8 @@ export async function packPart({ state, shared, work }: PartsOrders, copy: strin
     sequence: number;
     stamps: [string, Stamp][];
   };
-  const [originals, stampOf] = [new Map(chosen.stamps), stampsOf(state)];
+  const originals = new Map(chosen.stamps);
+  const stampOf = stampsOf(state);
   const archive = join(shared, name);
   const { digest, holeBytes = 0 } = await writePart(copy, archive, new Date(clock.wallMs()).toISOString());
   const entries: IndexEntry[] = [];
@@ -139,7 +142,8 @@ export async function packPart({ state, shared, work }: PartsOrders, copy: strin
   for (const entry of walk(top)) {
     if (entry.path === '.') continue;
     const [mode, size, mtimeMs] = stampOf(entry.status);
-    const [copied, original]: [Stamp, Stamp | undefined] = [[mode, size, mtimeMs, 0, 0], originals.get(entry.path)];
+    const copied: Stamp = [mode, size, mtimeMs, 0, 0];
+    const original: Stamp | undefined = originals.get(entry.path);
     using file = entry.status.isFile() ? pinFile(entry.name) : null;
     // A file that changed after the scan keeps its earlier ctime here, so no backup takes it as unchanged.
     const stamp = original !== undefined && looksAlike(original, copied) ? original : copied;

@@ -15,7 +15,8 @@ export async function readParts(directory: string, sink: ArchiveSink): Promise<B
   const list = await readFile(join(directory, PART_LIST));
   if (digestBytes(list) !== manifest.digest)
     throw new Error(`its ${PART_LIST} has another digest than its manifest says`);
-  const [paths, directories] = [new Set<string>(), new Set(['.'])];
+  const paths = new Set<string>();
+  const directories = new Set(['.']);
   let contentBytes = 0;
   for (const part of partListSchema.parse(JSON.parse(list.toString()))) {
     const without = new Set(part.without);

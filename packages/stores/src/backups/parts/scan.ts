@@ -53,7 +53,8 @@ export const isDirectory = ([mode]: Stamp): boolean => (mode & 0o170_000) === 0o
  * directory, because a short path is much quicker to resolve than one through `/proc`.
  */
 export function scan(state: ScannedState, visitor: Visitor): void {
-  const [{ root, stores }, stampOf] = [state, stampsOf(state)];
+  const { root, stores } = state;
+  const stampOf = stampsOf(state);
   const declared = new Set(stores.map(({ path }) => path));
   let entries = 0;
   const below = (directory: SyncPinned, above: string, names: readonly string[]): void => {

@@ -40,7 +40,8 @@ export function breakSeal(archive: string): void {
 /** Whether each shared archive is the very file that a backup has under its name. False if either cannot be read. */
 export function holdsAllParts(backup: string, shared: string): boolean {
   const isLinked = (name: string): boolean => {
-    const [own, its] = [statSync(join(shared, name)), statSync(join(backup, name))];
+    const own = statSync(join(shared, name));
+    const its = statSync(join(backup, name));
     return own.dev === its.dev && own.ino === its.ino;
   };
   try {

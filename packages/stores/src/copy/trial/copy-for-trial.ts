@@ -86,7 +86,8 @@ class TrialCopier {
 
   /** Copies a database whole, or only its small tables if it does not fit. Returns false if it is left out. */
   async #copyDatabase(name: string, path: string, bytes: number, isDeclared: boolean): Promise<boolean> {
-    const [source, target] = [sourceAt(name, this.#orders), join(this.#orders.to, path)];
+    const source = sourceAt(name, this.#orders);
+    const target = join(this.#orders.to, path);
     const neededBytes = sharesBlocks(source, target) ? 0 : bytes;
     if (neededBytes > Math.max(0, this.#leftBytes)) {
       const emptied = await copySmallTables(source, target, this.#leftBytes);
@@ -122,7 +123,8 @@ class TrialCopier {
     }
     const orders = { ...this.#orders, limitBytes: Number.MAX_SAFE_INTEGER };
     const taken = new Set(own);
-    let [entries, isWhole] = [0, true];
+    let entries = 0;
+    let isWhole = true;
     const select = (path: string, status: Stats): EntryChoice => {
       if (taken.has(path)) return 'skip';
       const bytes = status.isFile() ? roomOf(status) : 0;

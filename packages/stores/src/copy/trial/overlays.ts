@@ -10,8 +10,9 @@ import { parseMounts } from '../../sqlite-lease/mounts.ts';
 import type { Overlay } from '../copy-orders.ts';
 
 const MOUNTER = new URL(import.meta.url.endsWith('.ts') ? './mounter.ts' : './mounter.js', import.meta.url);
-/** Both programs come with util-linux. */
-const [UNSHARE, NSENTER] = ['/usr/bin/unshare', '/usr/bin/nsenter'];
+// Both programs come with util-linux.
+const UNSHARE = '/usr/bin/unshare';
+const NSENTER = '/usr/bin/nsenter';
 const MOUNTING_MS = 30_000;
 
 export const NOT_MOUNTED = MARKS.notMounted;

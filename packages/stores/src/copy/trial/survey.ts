@@ -22,8 +22,11 @@ export interface FilesSurvey {
 
 /** Looks at a store of files at a cost that does not grow with it. The upper levels come first. */
 export function survey(top: SyncPinned, orders: Pick<CopyOrders, 'as' | 'owners'>): FilesSurvey {
-  const [directories, databases, owners] = [['.'], new Set<string>(), new Set<string>()];
-  let [names, bytes] = [0, 0];
+  const directories = ['.'];
+  const databases = new Set<string>();
+  const owners = new Set<string>();
+  let names = 0;
+  let bytes = 0;
   for (const [index, above] of directories.entries()) {
     if (index >= SEARCHED.directories || names >= SEARCHED.names) break;
     using directory = pinDirectory(top.path, above);

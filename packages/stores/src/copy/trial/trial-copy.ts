@@ -130,7 +130,9 @@ async function placeFor({ directory, state }: TrialRequest): Promise<string> {
 async function sharingParentOf(stateRoot: string, directory: string): Promise<string | null> {
   const root = await realpath(stateRoot);
   if (!SHARING.has((await statfs(root)).type >>> 0)) return null;
-  const [own, above, usual] = [await lstat(root), await lstat(dirname(root)), await lstat(directory)];
+  const own = await lstat(root);
+  const above = await lstat(dirname(root));
+  const usual = await lstat(directory);
   // Another user who may write there could replace the copy with a link.
   const isTrusted = above.uid === process.getuid?.() && (above.mode & 0o022) === 0;
   if (own.dev === usual.dev || own.dev !== above.dev || !isTrusted) return null;

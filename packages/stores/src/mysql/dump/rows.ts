@@ -80,7 +80,9 @@ async function* inserts(
   const types = documents.map(([, { name }]) => jsonTypesOf(`${quote(table)}.${quote(name)}`));
   const query = `SELECT ${[...columns.map(selected), ...types].join(', ') || '1'} FROM ${quote(table)} ${clause}`;
   const inexactColumns = new Set<string>();
-  let [count, neededBytes, waiting] = [0, 0, ''];
+  let count = 0;
+  let neededBytes = 0;
+  let waiting = '';
   function flush(): string {
     const statement = head + waiting;
     // A packet has a few bytes beside its statement.

@@ -15,6 +15,7 @@ export interface Outline {
   hasTables: boolean;
 }
 
+/** Builds a pattern in which a space stands for any white space, and `@` for an identifier. */
 const pattern = (source: string): RegExp =>
   new RegExp(
     source.replaceAll(' ', '\\s+').replaceAll('@', () => NAME),
@@ -45,8 +46,9 @@ export function connectsTo(text: string): string | undefined {
 export async function outlineOf(statements: AsyncIterable<Statement>, wanted: string): Promise<Outline> {
   const outlines = new Map<string | null, Outline>();
   const of = (name: string | null): Outline => {
-    const empty = { name, owner: null, origin: {}, settings: [], schemas: [], extensions: [], hasTables: false };
-    return outlines.get(name) ?? (outlines.set(name, { ...empty, objectOwners: new Set() }).get(name) as Outline);
+    const outline = outlines.get(name) ?? emptyOutline(name);
+    outlines.set(name, outline);
+    return outline;
   };
   const ofRoles: Outline['settings'] = [];
   let current = of(null);
@@ -55,30 +57,63 @@ export async function outlineOf(statements: AsyncIterable<Statement>, wanted: st
     if (next !== undefined) current = of(next);
     else if (text.startsWith('\\') && !HARMLESS.test(text))
       throw new Error(`it has psql’s command ${readable(/^\S{1,20}/.exec(text)?.[0] ?? '')}, and Idunn runs only SQL`);
-    current.hasTables ||= /^CREATE\s+(?:UNLOGGED\s+)?TABLE\s/i.test(text);
+    noteObject(current, text);
+
     const [, created, options = ''] = CREATED.exec(text) ?? [];
-    if (created)
-      of(unquoted(created)).origin = Object.fromEntries([...options.matchAll(ORIGIN)].map((m) => m.slice(1)));
-    const [[, owned, owner], [, what, objectOwner]] = [OWNED.exec(text) ?? [], OWNER_TO.exec(text) ?? []];
+    if (created) {
+      const pairs = [...options.matchAll(ORIGIN)].map((match) => match.slice(1));
+      of(unquoted(created)).origin = Object.fromEntries(pairs);
+    }
+
+    const [, owned, owner] = OWNED.exec(text) ?? [];
     if (owned && owner) of(unquoted(owned)).owner = unquoted(owner);
-    else if (objectOwner && !/^(?:SCHEMA public$|EVENT |SUBSCRIPTION )/.test(what ?? ''))
-      current.objectOwners.add(unquoted(objectOwner));
+    else noteObjectOwner(current, text);
+
     const [, role, database, name, value = ''] = SETTING.exec(text) ?? [];
     const settings = database ? of(unquoted(database)).settings : ofRoles;
     if (name) settings.push({ role: role ? unquoted(role) : null, name, value });
-    const [, schema] = SCHEMA.exec(text) ?? [];
-    if (schema) current.schemas.push(unquoted(schema));
-    const [, extension] = EXTENSION.exec(text) ?? [];
-    if (extension) current.extensions.push(unquoted(extension));
   }
-  const used = [...outlines.values()].filter(({ name, hasTables }) => hasTables && name !== 'template1');
+
+  const chosen = chooseDatabase([...outlines.values()], wanted) ?? current;
+  const general = chosen.settings.filter(({ role }) => !role);
+  const special = chosen.settings.filter(({ role }) => role);
+  // This is the order in which the server lets one setting override another.
+  return { ...chosen, settings: [...general, ...ofRoles, ...special] };
+}
+
+const emptyOutline = (name: string | null): Outline => ({
+  name,
+  owner: null,
+  origin: {},
+  settings: [],
+  schemas: [],
+  extensions: [],
+  hasTables: false,
+  objectOwners: new Set(),
+});
+
+/** Notes the table, schema or extension that a statement creates. */
+function noteObject(outline: Outline, text: string): void {
+  outline.hasTables ||= /^CREATE\s+(?:UNLOGGED\s+)?TABLE\s/i.test(text);
+  const [, schema] = SCHEMA.exec(text) ?? [];
+  if (schema) outline.schemas.push(unquoted(schema));
+  const [, extension] = EXTENSION.exec(text) ?? [];
+  if (extension) outline.extensions.push(unquoted(extension));
+}
+
+/** Notes the owner that a statement gives an object, unless such an object usually belongs to an administrator. */
+function noteObjectOwner(outline: Outline, text: string): void {
+  const [, object = '', owner] = OWNER_TO.exec(text) ?? [];
+  if (owner && !/^(?:SCHEMA public$|EVENT |SUBSCRIPTION )/.test(object)) outline.objectOwners.add(unquoted(owner));
+}
+
+/** Chooses among the databases that have tables. Throws if there are several and none is named like `wanted`. */
+function chooseDatabase(outlines: readonly Outline[], wanted: string): Outline | undefined {
+  const used = outlines.filter(({ name, hasTables }) => hasTables && name !== 'template1');
   const named = used.find(({ name }) => name?.replaceAll('_', '-') === wanted.replaceAll('_', '-'));
   if (used.length > 1 && named === undefined) {
     const names = readable(used.map(({ name }) => name ?? 'an unnamed one').join(', '));
     throw new Error(`it holds several databases (${names}) and none is named ${wanted}, so dump only one, by pg_dump`);
   }
-  const chosen = named ?? used[0] ?? current;
-  // The order in which the server lets one setting override another.
-  const [general, special] = [chosen.settings.filter(({ role }) => !role), chosen.settings.filter(({ role }) => role)];
-  return { ...chosen, settings: [...general, ...ofRoles, ...special] };
+  return named ?? used[0];
 }

@@ -34,7 +34,8 @@ export async function* statementsOf(chunks: AsyncIterable<Buffer>): AsyncGenerat
   let openDumps = 0;
   for (let line = await input.line(); line !== null; line = await input.line()) {
     const comment = splitter.isBetween ? line : '';
-    const [banner, heading] = [BANNER.exec(comment), HEADING.exec(comment)];
+    const banner = BANNER.exec(comment);
+    const heading = HEADING.exec(comment);
     if (banner !== null) openDumps += banner[1] === undefined ? 1 : -1;
     if (banner !== null) entry = banner[1] === undefined ? '' : null;
     if (heading !== null) entry = `${heading[2]} ${heading[3]} ${heading[1]} `;

@@ -41,7 +41,8 @@ export async function withEmptyDatabase<T>(
 export async function createDatabase(server: TemporaryServer, source: Template): Promise<Outcome<EmptyDatabase>> {
   const { database, roles, rights, extensions } = source;
   const login = { user: `${database}_rehearsal`, password: randomPassword() };
-  const [owner, user] = [identifier(database), identifier(login.user)];
+  const owner = identifier(database);
+  const user = identifier(login.user);
   const warnings = await inSession(server.urlOf('postgres'), async (session) => {
     const created = [...new Set([...roles, database, login.user])].map((role) => `CREATE ROLE ${identifier(role)};`);
     await session.query(`${created.join('')} GRANT ${owner} TO ${user};

@@ -25,7 +25,8 @@ export async function withLoadedDump<T>(
   // No program logs in to the live server for this, and a trial's role may stay there until the next fence.
   const source = await orRefusal(() => sourceOf(deps, state, { triesLogin: false }));
   if (!source.ok) return source;
-  const [neededBytes, freeBytes] = [file ? (await stat(file)).size * DISK_FACTOR : 0, await deps.temporary.freeBytes()];
+  const neededBytes = file ? (await stat(file)).size * DISK_FACTOR : 0;
+  const freeBytes = await deps.temporary.freeBytes();
   if (neededBytes > freeBytes) {
     return refused(refusal('backup-no-space', `Its database needs about ${neededBytes} bytes; ${freeBytes} are free.`));
   }
@@ -33,7 +34,9 @@ export async function withLoadedDump<T>(
   await using server = await deps.temporary.start(programs, serverSettings, signal, state.isolated);
   const empty = await createDatabase(server, { ...source.value, extensions: [] });
   if (!empty.ok) return empty;
-  const [admin, name, own] = [server.urlOf('postgres'), `${database}_incoming`, identifier(database)];
+  const admin = server.urlOf('postgres');
+  const name = `${database}_incoming`;
+  const own = identifier(database);
   const loaded = await loadDatabase(admin, { state, name, file, signal }).catch((error: unknown) => {
     const because = messageOf(error).replace(/^PostgreSQL at \S+: /, '');
     const code = /No space left|out of (?:shared )?memory/.test(because) ? 'backup-no-space' : 'backup-damaged';

@@ -15,7 +15,8 @@ const INITDB = ['--no-sync', '--auth=scram-sha-256', '--encoding=UTF8', '--local
 
 export function templateOf({ directory, major }: Programs, root: string): Promise<string> {
   return keptTemplate(root, String(major), join(directory, 'postgres'), async (draft, data) => {
-    const [password, creator] = [join(draft, 'password'), rootBecomes(NOBODY)];
+    const password = join(draft, 'password');
+    const creator = rootBecomes(NOBODY);
     await placePrivate(password, SUPERUSER);
     if (creator !== null) await giveTo(draft, creator);
     const [program, ...argv] = [...userWords(creator), join(directory, 'initdb')];

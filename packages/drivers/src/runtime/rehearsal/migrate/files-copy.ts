@@ -61,7 +61,8 @@ export async function fingerprintOf(
     entries += names.length;
     if (entries > limit) throw new RangeError(`${root} has more than ${limit} entries`);
     for (const name of names.toSorted((a, b) => a.compare(b))) {
-      const [path, text] = [Buffer.concat([directory, Buffer.from('/'), name]), name.toString()];
+      const path = Buffer.concat([directory, Buffer.from('/'), name]);
+      const text = name.toString();
       const status = await lstat(path, { bigint: true });
       // A mere reader of a SQLite database creates these.
       const isSideFile = text.endsWith('-shm') || (text.endsWith('-wal') && status.size === 0n);

@@ -1,4 +1,4 @@
-import { traitsOf, withoutServer } from '@idunn/config';
+import { type StateContract, traitsOf, withoutServer } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { type OverlaidCopy, type RowCounts, runArchiver, serverFor } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
@@ -48,25 +48,19 @@ export interface CopyMigrated extends Pick<TasksEnd, 'missedLink'> {
 
 /** Runs a change's programs on a copy and checks its stores. */
 export async function migrateCopy(
-  { programs, backup: { scratch }, lease, clock, servers }: MigrationDeps,
+  deps: MigrationDeps,
   run: CopyRun,
   signal: AbortSignal,
 ): Promise<Outcome<CopyMigrated>> {
+  const { programs, backup, lease, clock } = deps;
   const { id, change, onChange } = run;
   const copy = run.copy.path;
   const { plan, from: stateSchema } = change;
   // Without its server, the lease port reads the copy's own row, and not the live server's.
   const state = { ...withoutServer(stateOf(plan)), root: copy };
-  const server = serverFor(servers, stateOf(plan));
-  const context = scratch.contextOf(id, signal);
-  const failed = async (because: string): Promise<Outcome<never>> => {
-    const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
-    const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
-    const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
-    const shown = signal.aborted ? why : await programs.withOutput(why, run);
-    const remedy = server && (server.remedyFor(shown.reason, state) ?? remedyForMark(shown.reason, plan.target));
-    return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
-  };
+  const context = backup.scratch.contextOf(id, signal);
+  const failed = (because: string): Promise<Outcome<never>> => refuseRun(deps, run, state, because, signal);
+
   if (traitsOf(plan.state).hasFiles) {
     const rows = await runArchiver({ kind: 'rows', copy, state, row: { epoch: EPOCH, stateSchema } }, context);
     if (!rows.ok) return rows;
@@ -76,13 +70,16 @@ export async function migrateCopy(
   const runs = user.value;
   if (runs !== null) await giveTo(copy, runs);
   const fingerprint = onChange && (await fingerprintWithModes(copy));
+
   let beganMs = clock.monotonicMs();
-  let [programMs, missed] = [0, {} as Pick<TasksEnd, 'missedLink'>];
+  let programMs = 0;
+  let missed: Pick<TasksEnd, 'missedLink'> = {};
   const done = (rows?: RowCounts): Outcome<CopyMigrated> =>
     ok({ tookMs: clock.monotonicMs() - beganMs, programMs, ...missed, ...(rows && { rows }) });
   try {
     const steps = await programs.prepare(run);
-    if (!steps.ok || steps.value.count === 0) return steps.ok ? done() : steps;
+    if (!steps.ok) return steps;
+    if (steps.value.count === 0) return done();
     const startedMs = clock.monotonicMs();
     const { outcome, detail, missedLink } = await steps.value.run(signal);
     if (missedLink) missed = { missedLink };
@@ -91,6 +88,8 @@ export async function migrateCopy(
     if (!traitsOf(plan.state).hasFiles) return done();
     if (onChange && !missedLink && fingerprint === (await fingerprintWithModes(copy)))
       return ok({ tookMs: 0, programMs, changedNothing: true });
+
+    // `onChange` may take a backup, whose time does not count as the migration's.
     const ranMs = clock.monotonicMs() - beganMs;
     const sound = (await onChange?.()) ?? ok(run.wasSound);
     if (!sound.ok) return sound;
@@ -103,4 +102,23 @@ export async function migrateCopy(
     await lease.release(state);
     await programs.end(id);
   }
+}
+
+/** The refusal for a failed migration of a copy, with the programs' output and the remedy that fits best. */
+async function refuseRun(
+  { programs, servers }: MigrationDeps,
+  run: CopyRun,
+  state: StateContract,
+  because: string,
+  signal: AbortSignal,
+): Promise<Outcome<never>> {
+  const { change } = run;
+  const { plan } = change;
+  const server = serverFor(servers, stateOf(plan));
+  const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
+  const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
+  const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
+  const shown = signal.aborted ? why : await programs.withOutput(why, run);
+  const remedy = server && (server.remedyFor(shown.reason, state) ?? remedyForMark(shown.reason, plan.target));
+  return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
 }

@@ -53,7 +53,8 @@ export const backupScrubber =
   (deps: MigrationDeps): ScrubBackup =>
   async (request, outer, use) => {
     const { backup, inBackground = inForeground } = deps;
-    const [id, workId] = [`scrub-${randomUUID()}`, `scrubbed-${randomUUID()}`];
+    const id = `scrub-${randomUUID()}`;
+    const workId = `scrubbed-${randomUUID()}`;
     const source = { id, file: request.file, state: stateOf(request.plan) };
     try {
       const packed = await inBackground('verification', outer, (stop) =>
@@ -70,7 +71,8 @@ export const backupScrubber =
 
 async function scrubAndPack(deps: MigrationDeps, job: Job): Promise<Outcome<string>> {
   const { id, plan, copy, manifest, work, signal, uploads } = job;
-  const [state, context] = [stateOf(plan), deps.backup.scratch.contextOf(id, signal)];
+  const state = stateOf(plan);
+  const context = deps.backup.scratch.contextOf(id, signal);
   const isScrubbed = Array.isArray(job.scrub) || job.neutralise.length > 0;
   if (isScrubbed && uploads && manifest.unverified) {
     const reason = `A file store of ${plan.target} has the files of a database server, which keep deleted rows.`;
@@ -85,7 +87,8 @@ async function scrubAndPack(deps: MigrationDeps, job: Job): Promise<Outcome<stri
   const trimmed = await runArchiver({ kind: 'trim', copy, state, keepsUploads: uploads, ...draft }, context);
   if (!trimmed.ok) return trimmed;
   if (dumpName !== undefined) await rename(dump, join(copy, dumpName));
-  const [file, facts] = [join(work, 'scrubbed.tar.gz'), scrubbedFacts(manifest, job.owner)];
+  const file = join(work, 'scrubbed.tar.gz');
+  const facts = scrubbedFacts(manifest, job.owner);
   await placePrivate(file, '');
   const packed = await runArchiver({ kind: 'pack', copy, file, facts }, context);
   return packed.ok ? ok(file) : packed;

@@ -136,7 +136,8 @@ function withLoadedBackup<T>(
   work: (loaded: Loaded) => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
   const { backup, inBackground = inForeground } = deps;
-  const [id, state] = [`trial-${randomUUID()}`, stateOf(plan)];
+  const id = `trial-${randomUUID()}`;
+  const state = stateOf(plan);
   const load = (manifest: BackupManifest, directory: string, signal: AbortSignal) =>
     unlessInterrupted(signal, async () => {
       const context = backup.scratch.contextOf(id, signal);

@@ -50,16 +50,20 @@ export function toEmptyRedis(environment: Variables, host: string = HOSTED_REDIS
   return moved.length === 0 ? null : { ...environment, ...Object.fromEntries(moved) };
 }
 
+interface RedisOrder {
+  /** The id of the rehearsal. */
+  readonly id: string;
+  readonly runs: RunsAs | null;
+  /** Disposing of this stack ends the server. */
+  readonly stack: AsyncDisposableStack;
+  readonly isolated?: boolean;
+}
+
 /** Starts an empty Redis as the app's user, on a Unix socket. Returns its last line if it does not start. */
 export async function startEmptyRedis(
   program: string,
   { path, password }: { readonly path: string; readonly password?: string | undefined },
-  {
-    id,
-    runs,
-    stack,
-    isolated,
-  }: Readonly<{ id: string; runs: RunsAs | null; stack: AsyncDisposableStack; isolated?: boolean }>,
+  { id, runs, stack, isolated }: RedisOrder,
 ): Promise<string | null> {
   const sandbox = await serverSandbox(program, [dirname(path)], isolated === true);
   const [file, ...words] = [...sandbox, ...userWords(runs), program, '-'];
@@ -71,7 +75,10 @@ export async function startEmptyRedis(
     // After a crash the sweep finds it by this variable, which Redis would overwrite with its title.
     const server = spawn(file, words, { cwd: dirname(path), env: { IDUNN_ACTIVATION: id }, detached: true });
     const ended = once(server, 'close').catch(() => {});
-    stack.defer(async () => void (killServer(server), await ended));
+    stack.defer(async () => {
+      killServer(server);
+      await ended;
+    });
     const settings = [...SETTINGS, ...more, `unixsocket ${basename(path)}`, `requirepass "${hex}"`];
     server.stdin.on('error', () => {}).end(settings.join('\n'));
     const signal = AbortSignal.timeout(START_MS);

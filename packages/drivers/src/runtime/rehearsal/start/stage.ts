@@ -99,6 +99,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   if (!filled.ok) return filled;
   const probe = filled.value;
   if (probe === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
+
   // A manager starts the rehearser as the program's user. Otherwise the rehearser switches the user of each child.
   const before = manager ? [] : [...userWords(runs), ...openFiles.value];
   const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
@@ -108,6 +109,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   // The old build, which is tried on a migrated copy, may have another user.
   if (runs !== null && (await ownerOf(copy)) !== runs.uid) await giveTo(copy, runs);
   await placePrivate(files.launch, '{}\n');
+
   const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
   const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
   const prepared = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
@@ -120,14 +122,17 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     }),
   );
   if (!companions.ok) return companions;
+
   const hasSiblings = request.rehearsal.network === true;
   // A container may bring a Redis of its own, which needs the port.
   const reach = { isOffline, hasSiblings, replacesHosted: isOffline && manager === null };
   const standIns = await withStandIns(withLogin(prepared.value, login), { role: 'service', files, runs, ...reach });
   const { request: start, called } = standIns;
+
   const seen = { launch, state, tree: treeOf(launch, (artifact) => artifactFile(artifact, '')) };
   const directory = manager ? files.directory : files.own;
-  const [ordersFile, result] = [join(directory, 'rehearsal.json'), join(directory, 'result.json')];
+  const ordersFile = join(directory, 'rehearsal.json');
+  const result = join(directory, 'result.json');
   const rehearser = manager ? ownProgram(staging.rehearser, manager) : { argv: staging.rehearser, read: [] };
   const isRehearsal = countsAsRehearsal(request);
   const replace: Replace = async ({ argv, environment, cwd }) => {
@@ -172,6 +177,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
     const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
     return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
   };
+
   if (manager === null)
     return ok({ seen, result, called, run: standIns.around(inSandbox(staging, start, runs, replace)) });
   await writeDurably(place.contract, JSON.stringify(launch.manager), 0o600);
@@ -193,6 +199,7 @@ const activationOf = ({ request: { target, release, launch }, place, port }: Sta
   endpoint: launch.endpoint === null || port === null ? null : { host: '127.0.0.1', port },
 });
 
+/** The task that runs the rehearser as the daemon's child, in bubblewrap if the machine has that. */
 function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null, replace: Replace): RunTask {
   const { id, files, group } = staging.place;
   const copy = staging.copy.path;
@@ -214,6 +221,7 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
   };
 }
 
+/** Whether the start is a rehearsal, with or without requests, and not only a replay. */
 const countsAsRehearsal = ({ replay }: RehearsalRequest): boolean =>
   replay === undefined || replay.rehearsalMs !== undefined;
 
@@ -233,6 +241,7 @@ function namedFilesOf(
   return namedFiles(launch.environment, [state.root, options.artifactFile(release, '', ''), ...hiddenFromUnit], runs);
 }
 
+/** What the program may read, write and reach in bubblewrap. */
 async function sandboxOf(
   staging: Staging,
   start: StartRequest,

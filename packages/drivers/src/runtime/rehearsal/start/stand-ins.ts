@@ -33,25 +33,31 @@ export interface StandIns<Request> {
   readonly called: ReadonlySet<string>;
 }
 
+/** A socket in a link's place. With a `program` it is an empty Redis, and without one it hangs up. */
 type StandIn = Pick<Forward, 'path' | 'password'> & { readonly name: string; readonly program?: string | undefined };
 
+/** Leads a request's links to stand-ins. None of them runs until the task that `around` returns does. */
 export async function withStandIns<Request extends StartRequest>(
   request: Request,
   { role, files, runs, isOffline, hasSiblings, replacesHosted }: StandInOrder,
 ): Promise<StandIns<Request>> {
   const { launch, login, command } = request;
-  const [forwards, standIns, called] = [[] as Forward[], [] as StandIn[], new Set<string>()];
+  const forwards: Forward[] = [];
+  const standIns: StandIn[] = [];
+  const called = new Set<string>();
   const nextPath = (): string => `${files.directory}/${standIns.length}.sock`;
   let { environment } = command;
   for (const link of launch.links ?? []) {
-    const [forward, server] = [forwardOf(launch, link, files, role), parseServer(link.server)];
+    const forward = forwardOf(launch, link, files, role);
+    const server = parseServer(link.server);
     if (forward === null || (hasSiblings && server === null)) continue;
     const isQueue = server !== null && SERVERS[server.kind].store === null;
     const temporary = server === null || isQueue ? undefined : login?.socket;
     // On the machine's own loopback the live route has the port.
     const port = isOffline || hasOwnNetwork(launch) ? forward.port : await freePort();
     if (port !== forward.port) environment = movedPort(environment, forward, port);
-    const [path, name] = [temporary ?? nextPath(), `${link.name}:${link.port}`];
+    const path = temporary ?? nextPath();
+    const name = `${link.name}:${link.port}`;
     forwards.push({ ...forward, port, path });
     if (temporary === undefined) {
       standIns.push({
@@ -62,6 +68,7 @@ export async function withStandIns<Request extends StartRequest>(
       });
     }
   }
+
   const hosted = replacesHosted && !standIns.some(({ program }) => program) ? toEmptyRedis(environment) : null;
   const program = hosted === null ? undefined : redisProgram();
   if (hosted !== null && program !== undefined) {
@@ -69,6 +76,7 @@ export async function withStandIns<Request extends StartRequest>(
     forwards.unshift({ ...HOSTED_REDIS, path: nextPath() });
     standIns.push({ name: 'Redis', path: nextPath(), program });
   }
+
   const around =
     (run: RunTask): RunTask =>
     async (signal) => {
@@ -76,7 +84,10 @@ export async function withStandIns<Request extends StartRequest>(
       for (const { name, program: server, ...at } of standIns) {
         await unlinkIfThere(at.path);
         if (server === undefined) {
-          const absent = createServer((client) => void (called.add(name), client.destroy()));
+          const absent = createServer((client) => {
+            called.add(name);
+            client.destroy();
+          });
           await once(stack.use(absent).listen({ path: at.path, writableAll: true }), 'listening');
           continue;
         }

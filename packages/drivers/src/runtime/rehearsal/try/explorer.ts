@@ -55,7 +55,9 @@ const pages = at !== null && trial.speaksHttp ? await askPages(at, orders, until
 const ports = listening();
 await settled;
 await runEach('command');
+
 const { written, unseen } = await listWritten();
+// A program that failed for want of ~/.cache needs a writable home, although it could write nothing there.
 const home = trial.places.find(({ place }) => place === 'home')?.path;
 if (runs.some(({ exitCode, output }) => exitCode && output.includes(`${home}/.cache`)))
   written.push({ place: 'home', store: null, path: '', kind: 'directory', bytes: 0, existed: false });
@@ -72,6 +74,7 @@ explored.unseen.push(...unseen);
 writeFileSync(orders.result, JSON.stringify(explored), { mode: 0o600, flag: 'wx' });
 process.exit(0);
 
+/** Starts a program and adds it to `runs`. That entry then receives the program's output and its end. */
 function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof programs)[0], 'name' | 'argv' | 'cwd'>) {
   const run: ObservedRun = { kind, name, end: 'running', exitCode: null, signal: null, output: '' };
   // A fifo, as in a deployment: Node's own pipes are sockets, which a program cannot open as /dev/stdout.
@@ -86,6 +89,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   });
   const output = openSync(fifo, constants.O_WRONLY);
   fchmodSync(output, 0o666);
+
   const [file = '', ...args] = argv;
   const env = (kind === 'migration' && trial.withoutRedis) || orders.environment;
   const child = spawn(file, args, { cwd, env, stdio: ['ignore', output, output], detached: true });
@@ -97,6 +101,7 @@ function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof prog
   return { run, ended, pid: child.pid };
 }
 
+/** Runs the programs of one kind in turn, and kills each that exceeds its time. */
 async function runEach(kind: ObservedRun['kind']): Promise<void> {
   for (const one of programs.filter((program) => program.kind === kind)) {
     const { run, ended, pid } = begin(kind, one);

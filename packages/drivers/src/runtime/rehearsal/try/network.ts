@@ -16,13 +16,17 @@ const LOOPBACK_RECORD = Buffer.from('c00c000100010000000000047f000001', 'hex');
 export function listeningSockets(): ExplorerResult['listening'] {
   const tables = ['/proc/net/tcp', '/proc/net/tcp6'].filter(existsSync).map((file) => readFileSync(file, 'utf8'));
   const rows = tables.flatMap((table) => table.split('\n')).map((line) => line.trim().split(/\s+/));
-  return [...new Set(rows.flatMap(([, local = '', , state]) => (state === LISTEN ? local : [])))].map((local) => {
-    const [hex = '', port = ''] = local.split(':');
-    const bytes = Buffer.from(hex, 'hex').swap32();
-    const long = bytes.toString('hex').replaceAll(/(.{4})(?!$)/g, '$1:');
-    const address = bytes.length === 4 ? bytes.join('.') : new SocketAddress({ address: long, family: 'ipv6' }).address;
-    return { address: address.replace('::ffff:', ''), port: Number.parseInt(port, 16) };
-  });
+  const addresses = rows.flatMap(([, local = '', , state]) => (state === LISTEN ? local : []));
+  return [...new Set(addresses)].map(parseAddress);
+}
+
+/** Parses an `ADDRESS:PORT` of /proc/net/tcp. Both are in hex, and each four bytes of the address are reversed. */
+function parseAddress(local: string): ExplorerResult['listening'][number] {
+  const [hex = '', port = ''] = local.split(':');
+  const bytes = Buffer.from(hex, 'hex').swap32();
+  const long = bytes.toString('hex').replaceAll(/(.{4})(?!$)/g, '$1:');
+  const address = bytes.length === 4 ? bytes.join('.') : new SocketAddress({ address: long, family: 'ipv6' }).address;
+  return { address: address.replace('::ffff:', ''), port: Number.parseInt(port, 16) };
 }
 
 /**
@@ -30,7 +34,8 @@ export function listeningSockets(): ExplorerResult['listening'] {
  * returned function tells what the app called and looked up.
  */
 export async function openDecoys(taken: readonly (number | null)[], during: () => string) {
-  const [dialled, lookedUp] = [new Map<number, string>(), new Map<string, string>()];
+  const dialled = new Map<number, string>();
+  const lookedUp = new Map<string, string>();
   const isOpen = (opened: Promise<unknown>): Promise<boolean> => opened.then(Boolean, () => false);
   for (const port of USUAL_PORTS.filter((one) => !taken.includes(one))) {
     const server = createServer((socket) => {
@@ -39,6 +44,7 @@ export async function openDecoys(taken: readonly (number | null)[], during: () =
     });
     await isOpen(once(server.listen(port, '127.0.0.1'), 'listening'));
   }
+
   const resolver = createSocket('udp4').on('message', (query, { port, address }) => {
     const answered = answerTo(query);
     if (answered === null) return;
@@ -54,12 +60,17 @@ export async function openDecoys(taken: readonly (number | null)[], during: () =
   });
 }
 
+/** Answers a DNS query: with 127.0.0.1 for an A record, and otherwise with none. Returns `null` if it is cut off. */
 function answerTo(query: Buffer): { readonly name: string; readonly answer: Buffer } | null {
   const labels: string[] = [];
   let at: number = DNS.headerBytes;
-  for (let size = query[at]; size; size = query[at]) labels.push(query.toString('latin1', at + 1, (at += size + 1)));
+  for (let size = query[at]; size; size = query[at]) {
+    labels.push(query.toString('latin1', at + 1, at + 1 + size));
+    at += 1 + size;
+  }
   // The question must still hold the name's last byte, the type and the class.
   if (query.length < at + 5) return null;
+
   const records = query.readUInt16BE(at + 1) === DNS.typeA ? [LOOPBACK_RECORD] : [];
   const answer = Buffer.concat([query.subarray(0, at + 5), ...records]).fill(0, 6, DNS.headerBytes);
   answer.writeUInt16BE(DNS.response, 2);

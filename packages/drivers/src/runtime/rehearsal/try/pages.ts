@@ -9,6 +9,7 @@ import type { ExplorerOrders } from './orders.ts';
 const LIMITS = { pageMs: 15_000, allMs: 60_000, characters: 1_048_576, redirects: 5, assets: 12 } as const;
 /** How much of a body is kept. It is more than is shown, because the daemon redacts a body before it cuts it. */
 const KEPT_CHARACTERS = 16_384;
+/** How the first request is repeated while the app answers that it is not ready. */
 const WARMING = { status: 503, tries: 20, pauseMs: 500 } as const;
 
 export type ServiceAddress = { readonly host: string; readonly port: number } | { readonly socketPath: string };
@@ -20,10 +21,8 @@ export async function askPage(at: ServiceAddress, path: string, headers: Headers
   const page: Omit<ObservedPage, 'kind'> = { path, status: null, contentType: null, location: null, body: null };
   try {
     const sent = request({ ...at, path, headers, signal, agent: false, insecureHTTPParser: true }).end();
-    const [response] = (await once(
-      sent.on('error', () => {}),
-      'response',
-    )) as [IncomingMessage];
+    sent.on('error', () => {});
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
     const { 'content-type': contentType = null, location = null } = response.headers;
     Object.assign(page, { status: response.statusCode, contentType, location, body: '' });
     for await (const text of response.setEncoding('utf8')) {
@@ -42,13 +41,15 @@ export async function askPage(at: ServiceAddress, path: string, headers: Headers
  */
 export async function askPages(at: ServiceAddress, { probe, trial }: ExplorerOrders, untilMs: number) {
   const pages: ObservedPage[] = [];
+  // The time for all further pages begins with the first answer.
   let endMs: number | undefined;
   async function ask(kind: ObservedPage['kind'], path: string, more: Headers = {}) {
-    const timeoutMs = Math.max(LIMITS.pageMs, endMs === undefined ? untilMs - performance.now() : 0);
+    const isFirst = endMs === undefined;
+    const timeoutMs = Math.max(LIMITS.pageMs, isFirst ? untilMs - performance.now() : 0);
     if (performance.now() > (endMs ?? Number.POSITIVE_INFINITY)) return null;
     const send = () => askPage(at, path, { ...trial.headers, ...more }, timeoutMs);
     let page = await send();
-    for (let left = endMs === undefined ? WARMING.tries : 0; left > 0 && page.status === WARMING.status; left--) {
+    for (let left = isFirst ? WARMING.tries : 0; left > 0 && page.status === WARMING.status; left--) {
       page = await pause(WARMING.pauseMs).then(send);
     }
     endMs ??= performance.now() + LIMITS.allMs;
@@ -56,10 +57,12 @@ export async function askPages(at: ServiceAddress, { probe, trial }: ExplorerOrd
     pages.push({ kind, ...page, body: (isError && page.body?.slice(0, KEPT_CHARACTERS)) || null });
     return page;
   }
+
   if (probe.kind === 'http') await ask('health', probe.path, probe.headers);
   else if (trial.healthPath !== null) await ask('health', trial.healthPath);
   for (const path of trial.paths) await ask('asked', path);
   await ask('unknown', `/${randomUUID()}`);
+
   let url: URL | null = new URL(`http://${trial.headers['host']}/`);
   for (let left: number = LIMITS.redirects; url !== null && left >= 0; left--) {
     const page = await ask('root', url.pathname + url.search, { accept: 'text/html,*/*' });

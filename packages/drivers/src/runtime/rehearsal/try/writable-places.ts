@@ -95,7 +95,8 @@ async function copyTree(from: string, to: string, mostBytes: number): Promise<vo
   const holdsPackages = DEPENDENCIES.test(basename(from)) || entries.some(({ name }) => name.endsWith('.dist-info'));
   const limitBytes = holdsPackages && Number.isFinite(mostBytes) ? 0 : mostBytes;
   for (const entry of entries) {
-    const [source, copy] = [join(from, entry.name), join(to, entry.name)];
+    const source = join(from, entry.name);
+    const copy = join(to, entry.name);
     // Stores may be nested, and a link that the outer one brought must not be followed (I11).
     const existing = lstatSync(copy, { throwIfNoEntry: false });
     if (existing !== undefined && !(existing.isDirectory() && entry.isDirectory())) continue;
