@@ -5,12 +5,12 @@ import { isErrno } from '@idunn/kernel';
 import { type MeasuredSize, measureTree, uncountedBytes } from './disk-usage.ts';
 import { measureHeadroom } from './headroom.ts';
 
-/** The magic of statfs(2). Each subvolume of one such disk has a device number of its own. */
+/** The type that statfs(2) reports for Btrfs. Each subvolume of a Btrfs disk has its own device number. */
 const BTRFS = 0x9123683e;
 
 interface Owned {
   readonly kind: 'data' | 'backups' | 'builds' | 'logs' | 'images' | 'build-cache';
-  /** `null` if it belongs to no single service. */
+  /** The service that uses the space, or `null` if it belongs to no single service. */
   readonly target: string | null;
 }
 
@@ -53,7 +53,10 @@ export async function measureDisks(places: readonly DiskPlace[], signal: AbortSi
   return disks;
 }
 
-/** Empty for a place that does not exist. One that cannot be reached counts as not measured, on its parent's disk. */
+/**
+ * Finds a place's real path and disk. The result is empty for a place that does not exist. One that cannot be reached
+ * counts as not measured, on its parent's disk.
+ */
 async function find(place: DiskPlace): Promise<FoundPlace[]> {
   try {
     const path = await realpath(place.path);
@@ -97,7 +100,7 @@ async function diskOf(path: string): Promise<string> {
   const { type, blocks } = await statfs(path);
   if (type >>> 0 === BTRFS) return `btrfs ${blocks}`;
   const status = await stat(path);
-  // On an overlay, a file has the device of its layer.
+  // Use the directory's device, because on an overlay file system a file reports the device of its layer.
   return String((status.isDirectory() ? status : await stat(dirname(path))).dev);
 }
 

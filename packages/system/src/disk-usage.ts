@@ -16,7 +16,7 @@ interface WalkOptions {
 
 export interface MeasuredSize {
   readonly bytes: number;
-  /** Some of it could not be measured. */
+  /** Whether part of the tree could not be measured. */
   readonly isPartial: boolean;
 }
 

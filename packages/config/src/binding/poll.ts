@@ -6,7 +6,10 @@ import type { Binding, BindingShape } from './schema.ts';
 
 const FALLBACK_POLL_MS = 60_000;
 
-/** `deploy_on_push` polls too, because a forge may have no webhook yet, and GitHub does not repeat a lost delivery. */
+/**
+ * Turns on polling as a fallback. `deploy_on_push` polls too, because a forge may have no webhook yet, and GitHub does
+ * not repeat a lost delivery.
+ */
 export function withPushPolling(binding: Binding): Binding {
   const { source } = binding;
   return source.deploy_on_push ? { ...binding, source: { ...source, poll: source.poll ?? FALLBACK_POLL_MS } } : binding;

@@ -7,7 +7,7 @@ import { explicitWaits } from '../plan/waits.ts';
 import { restrictsBothDays } from '../schedule/schedule.ts';
 import { schedulesOf } from './warnings.ts';
 
-/** Oldest first. Those that call themselves 0.1.0 go by their commit, and later ones by their version. */
+/** The releases of Idunn, oldest first. Several call themselves 0.1.0, so those are named by their commit. */
 const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '0.2.0'] as const;
 
 type Binding = BindingDocument['binding'];

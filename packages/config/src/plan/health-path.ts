@@ -17,7 +17,10 @@ export function withHealthPath(document: RecipeDocument, binding: Binding): Outc
   return ok({ ...document, recipe: { ...document.recipe, health: checkOf(health, path) } });
 }
 
-/** The recipe's pace stays. Its method, statuses and body describe the answer of another path, so they go. */
+/**
+ * The recipe's health check for another path. It keeps its timing, but drops the method, statuses and body, which
+ * describe the old path's answer.
+ */
 function checkOf(health: Health, path: string): Health {
   if (health.kind === 'idunn') return { ...health, path };
   if (health.kind === 'http' && health.path === path) return health;

@@ -1,3 +1,5 @@
+// Decides which exact images a Compose project's plan pins for its tags, and which pins later plans keep.
+
 import { digestJson } from '@idunn/kernel';
 import type { BuildChoices } from '../model/build-choices.ts';
 import type { AnyPlan } from '../model/site.ts';
@@ -12,8 +14,9 @@ export const codeVersionOfPlan = ({ source, launch }: AnyPlan): string =>
   codeVersionOf({ revision: source.commit, imagesMark: projectOf(launch)?.imagesMark });
 
 /**
- * An update or a restore leaves the engine's tags alone, so its plan names the images. Later plans keep them, or they
- * would run other images on the data. `--no-cache` pulls every tag anew, and needs no pins.
+ * Adds the pinned images to a plan. An update or a restore does not move the container engine's tags, so its plan names
+ * the images by digest. Later plans keep these pins, or they would run other images on the data. `--no-cache` pulls
+ * every tag anew, and needs no pins.
  */
 export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoices, served: AnyPlan | null): P {
   const project = projectOf(plan.launch);
@@ -57,7 +60,9 @@ function byTag({ services }: Project, byService: Pins): Pins {
   return Object.fromEntries(pins);
 }
 
-/** A pin ends when its services get another tag. It outlasts a service that is only switched off. */
+/**
+ * The pins that the next plan keeps. A pin ends when its services get another tag, but not when they are switched off.
+ */
 function keptPins(before: Project, { services }: Project): Pins {
   const isReplaced = (tag: string): boolean =>
     services.every(({ image }) => image !== tag) &&

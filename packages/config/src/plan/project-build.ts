@@ -3,7 +3,10 @@ import { PROJECT_ARTIFACTS } from '../model/project.ts';
 
 /** The id of the step that builds and pulls a project's images, and of its runner. */
 const COMPOSE = 'compose';
-/** No recipe can raise it, so it leaves the limit to `deadlines.seal_ms` of the binding. */
+/**
+ * The step's own timeout is very long, because no recipe can raise it. The binding's `deadlines.seal_ms` is the real
+ * limit.
+ */
 const TIMEOUT_MS = 24 * 3_600_000;
 const OUTPUT_LIMIT_BYTES = 64 * 1_024 ** 2;
 
@@ -12,7 +15,7 @@ const OUTPUT_LIMIT_BYTES = 64 * 1_024 ** 2;
  * image's tag, so a new value must lead to a new plan.
  */
 export function projectBuild(secrets: readonly SecretGrant[]): Pick<Plan, 'runners' | 'steps' | 'artifacts'> {
-  // A command may give a new value each time, so its secret marks no plan.
+  // Leave out secrets that come from a command. Their value may differ each time, and must not force a new plan.
   const lasting = secrets.filter((secret) => !('command' in secret));
   const grant = { allowedPrograms: {}, environment: {}, lockfile: null };
   return {

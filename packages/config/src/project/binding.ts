@@ -12,13 +12,18 @@ import type { Path } from '../document/path.ts';
 import type { Sections } from '../document/sections.ts';
 import { passwordVariableOf } from './servers.ts';
 
-/** Databases initialize, one-off containers migrate, and health checks have start periods, all on a small machine. */
+/**
+ * A project's default deadlines are long. Databases initialize, one-off containers migrate, and health checks have
+ * start periods, all on a small machine.
+ */
 const DEADLINES = { seal_ms: 7_200_000, start_ms: 120_000, warming_ms: 600_000, ready_ms: 600_000 };
 const SWITCH_DEADLINES = { handover_ms: 60_000, route_ms: 30_000 };
-/** The copy holds whole databases. The free space of the disk limits it first. */
+/**
+ * The size limit of a copy is high, because it holds whole databases. The disk's free space usually limits it first.
+ */
 const COPY_LIMIT_BYTES = 256 * 1_024 ** 3;
 
-/** Where a binding asks for a row of the table of combinations. */
+/** For each feature in the table of combinations, the key by which a binding uses it. */
 const USES: readonly (readonly [Feature, Path])[] = [
   ['tenant', ['tenant']],
   ['links', ['link']],
@@ -98,7 +103,7 @@ function refusedUse(document: Document, row: Feature, at: Path): readonly Config
   return faults.map((fault) => ({ ...fault, remedy: cell.wayOut }));
 }
 
-/** The binding with what `[compose]` implies. Where the file has a setting, that stays. */
+/** Adds the defaults that `[compose]` implies to a binding. A setting that the file states stays as it is. */
 export function withProjectDefaults(binding: Binding, { value }: Document): Binding {
   const { compose, state, source } = binding;
   if (compose === undefined || state === undefined) return binding;

@@ -12,13 +12,16 @@ export type GeneratedForm =
 const LOWER = 'abcdefghijklmnopqrstuvwxyz';
 const DIGITS = '0123456789';
 const ALPHANUMERIC = [LOWER, LOWER.toUpperCase(), DIGITS];
-/** Fewer than Coolify's, because templates put passwords into URLs and shell commands without quoting. */
+/**
+ * Passwords get fewer symbols than in Coolify, because templates put passwords into URLs and shell commands without
+ * quoting.
+ */
 const SYMBOLS = '-_.!';
 
 const GENERATED = /^SERVICE_([A-Z][A-Z\d]*)_(?:(32|64|128)_)?\w{1,64}$/;
 const ADDRESS = /^SERVICE_(URL|FQDN)_(\w{1,64}?)(?:_([1-9]\d{0,4}))?$/;
 
-/** `null` for a name that asks for no generated value. */
+/** The form of value that a variable's name asks for, or `null` if it asks for no generated value. */
 export function generatedFormOf(name: string): GeneratedForm | null {
   const [, command, digits = '32'] = GENERATED.exec(name) ?? [];
   const size = Number(digits);

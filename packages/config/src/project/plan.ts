@@ -7,7 +7,7 @@ import type { AnyPlan } from '../model/site.ts';
 import { confinedProject } from '../plan/preview-build.ts';
 import { projectBuild } from '../plan/project-build.ts';
 
-/** For the engine to remove the containers once they have stopped. */
+/** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
 
 /** Completes the plan of a project's generated recipe with what Compose has read. */
@@ -16,7 +16,7 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
   const [{ deadlines, health }, { document, binding }] = [plan, bound];
   const written = Object(document.value['deadlines']);
   const stopMs = outline.graceMs + REMOVAL_MS;
-  // The outline of an earlier plan has that plan's setting.
+  // Drop `sharedWriters`, because the outline may come from an earlier plan. Today's binding decides.
   const { sharedWriters: _, ...project } = outline.state;
   const build = projectBuild(plan.launch.secrets);
   return {
@@ -38,7 +38,7 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
   };
 }
 
-/** The outline of an earlier plan has that plan's limits. */
+/** Applies the binding's limits. They replace any that the outline has brought from an earlier plan. */
 function withBoundLimits(outline: ProjectContract, { compose }: Binding): ProjectContract {
   const { limits: _earlier, ...contract } = outline;
   const limits = Object.entries(compose?.limits ?? {})
@@ -67,6 +67,6 @@ export function outlineIn(plan: AnyPlan): ProjectOutline | undefined {
 export const withdrawnFrom = ({ grants }: ProjectContract, { compose }: Binding): readonly string[] =>
   grants.filter((grant) => !compose?.grants.includes(grant) && !compose?.grants.includes(widerThan(grant)));
 
-/** Who may write a path may read it, and who may listen on every address may listen on loopback. */
+/** The wider grant that includes this one: writing a path includes reading it, and every address includes loopback. */
 const widerThan = (grant: string): string =>
   grant.replace(/^(host-path:.*):ro$/, '$1').replace(/^port:127\.0\.0\.1:/, 'port:0.0.0.0:');

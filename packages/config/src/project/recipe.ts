@@ -1,3 +1,5 @@
+// Generates the recipe of a Compose project from its binding.
+
 import { digestBytes, type Outcome, ok } from '@idunn/kernel';
 import { stringify } from 'smol-toml';
 import type { ComposeBinding } from '../binding/compose.ts';
@@ -10,7 +12,7 @@ import { withHealthPath } from '../plan/health-path.ts';
 import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 import { type Recipe, recipeShape } from '../recipe/schema.ts';
 
-/** The website may be a whole page, which a small server is slow to make while it builds. */
+/** The probe's limits are generous, because it may fetch a whole page from a small server that is busy with a build. */
 const PROBE = { timeout_ms: 10_000, freshness_ms: 90_000 };
 
 const statusesBelow = (end: number): number[] => Array.from({ length: end - 200 }, (_, index) => 200 + index);
@@ -32,13 +34,13 @@ export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Ou
   const recipe: Recipe = {
     ...(sections as Recipe),
     service: service && { ...service, required_environment: Object.keys(binding.environment), secrets },
-    // `/` may ask for a password, or be no page.
+    // Without a health path, a 4xx passes too, because `/` may ask for a password or not exist.
     health: health?.kind === 'http' ? { ...health, status: statusesBelow(path === undefined ? 500 : 400) } : health,
   };
   return ok({ recipe, document, digest: digestBytes(bytes) });
 }
 
-/** A route needs a website. A lone Dockerfile needs no line to name it. */
+/** Whether the project has a website. A route implies one, because a lone Dockerfile's binding need not name it. */
 export const hasWebsite = ({ compose, route }: Binding): boolean => (compose?.website ?? route) !== undefined;
 
 /** What every project asks of the planner. The rest of its plan comes from Compose. */

@@ -23,7 +23,10 @@ const APP = 'app';
 /** The project's variable that holds a server's password. */
 export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpperCase()}_PASSWORD`;
 
-/** The container is named as its kind. Both forms of the password are given as they must stand in a compose file. */
+/**
+ * Describes a server's container, which is named after its kind. Both forms of the password are given as they must
+ * stand in a compose file.
+ */
 export function serverContainer(server: ProjectServer, password: string, inUrl: string): ServerContainer {
   const { kind, version, variables } = server;
   const { store, port, scheme, image, dataPath } = SERVERS[kind];
@@ -49,7 +52,10 @@ type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> & {
   readonly dataFolder?: string;
 };
 
-/** The checks use TCP, on which a server does not listen while it creates its database. */
+/**
+ * Each server's container settings. Health checks use TCP, because a server opens its port only after it has created
+ * its database.
+ */
 const SETTINGS: Readonly<Record<ServerProduct, (password: string, version: string) => Settings>> = {
   postgres: (password, version) => ({
     dataFolder: Number.parseInt(version, 10) < 18 ? '/data' : '',
@@ -75,7 +81,7 @@ const likeMysql = (admin: string, password: string, more: Settings['environment'
 
 const likeRedis = (program: string, password: string): Settings => ({
   check: `${program}-cli ping | grep -q PONG`,
-  // A backup holds only what is on the disk.
+  // Turn on the append-only file, because a backup holds only what is on the disk.
   command: [`${program}-server`, '--appendonly', 'yes', '--requirepass', password],
   environment: { REDISCLI_AUTH: password },
 });

@@ -5,7 +5,7 @@ import type { DaemonContext } from '../core/context.ts';
 import { admittedSecrets } from './replicas.ts';
 import { settingOf } from './variables/settings.ts';
 
-/** Rails wants 64 characters, and Django 50. */
+/** The default form of a generated secret has 64 characters. Rails wants that many, and Django 50. */
 const USUAL_FORM: GeneratedForm = { kind: 'bytes', encoding: 'hex', count: 32 };
 const TOKEN_LIFE_SECONDS = 100 * 365 * 86_400;
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
@@ -37,7 +37,7 @@ export async function generateSecrets(
     );
     const added = values.length === 0 ? ok(null) : await secrets.add(owner, values, IDUNN);
     if (!added.ok) return added;
-    // Tokens come last, because their key may be one of those values.
+    // Tokens are generated last, because their signing key may be one of the values above.
     for (const { name, form } of forms) {
       if (form.kind !== 'token') continue;
       const { kind, value = form.key } = settingOf(binding?.environment[form.key] ?? null) ?? {};
@@ -52,8 +52,8 @@ export async function generateSecrets(
 }
 
 /**
- * `draw` returns a whole number below its limit. A text begins with one character of each alphabet, so that it passes
- * an app's rules for names and passwords.
+ * Generates a value of the given form. `draw` returns a whole number below its limit. A text begins with one character
+ * of each alphabet, so that it passes an app's rules for names and passwords.
  */
 export function valueInForm(form: Exclude<GeneratedForm, { kind: 'token' }>, draw: (limit: number) => number): string {
   if (form.kind === 'bytes')

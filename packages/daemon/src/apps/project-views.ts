@@ -8,7 +8,10 @@ import { admittedOf, servedLast } from '../deploy/verify/dossier.ts';
 
 type Containers = LocalHost['containers'];
 
-/** `undefined` for a target that is no project. With `isSettled`, all of its containers should run. */
+/**
+ * Reads the status of a project's containers, or `undefined` if the target is not a project. `isSettled` says that all
+ * of them should be running.
+ */
 export type ReadProject = (target: string, isSettled: boolean) => Promise<ProjectStatus | undefined>;
 
 export const projectReader =
@@ -33,7 +36,10 @@ export function troubleOf({ containers, unknownBecause }: DeepReadonly<ProjectSt
   return troubles.length === 0 ? undefined : troubles.join('; ');
 }
 
-/** A website that answers does not make a project healthy, and an engine that is silent proves nothing (I10). */
+/**
+ * Corrects a project's health by the state of its containers. A website that answers is not enough, and a container
+ * engine that does not answer proves nothing (I10).
+ */
 export function healthWith(
   health: TargetStatus['health'],
   project: DeepReadonly<ProjectStatus>,

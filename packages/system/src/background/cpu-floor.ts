@@ -1,9 +1,12 @@
 import type { CpuWaitMeter } from '@idunn/kernel/helper';
 
-/** Through a short peak of requests, the services keep all of their lead. */
+/**
+ * How long background work waits before its priority rises. During a shorter peak, the services keep their full
+ * priority.
+ */
 const PATIENCE_MS = 10_000;
 const WINDOW_MS = 1_000;
-/** Of the CPU time that it wants of one core, the work should get between these shares. */
+/** The least and the most that background work should get of the CPU time that it wants on one core. */
 const SHARE = { least: 1 / 4, most: 1 / 2 } as const;
 /** Three steps of `nice` double or halve a weight. */
 const NICE_STEP = 3;

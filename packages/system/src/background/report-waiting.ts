@@ -1,12 +1,18 @@
 import type { ReleaseProgress } from '@idunn/release';
 
 const NOTE_EVERY_MS = 1_000;
-/** A note has a text after this much waiting, and whenever that has doubled. So a long wait takes few lines. */
+/**
+ * The first message comes after this much waiting, and another whenever the wait has doubled. So a long wait takes few
+ * lines.
+ */
 const FIRST_TEXT_MS = 5_000;
 
 export type WaitCause = 'CPU' | 'its turn';
 
-/** Tells the operator and the engine, which moves its deadline, that work waits. The result takes the total so far. */
+/**
+ * Returns a function that takes the total wait so far, and reports it to the operator and to the engine. The engine
+ * then extends its deadline.
+ */
 export function reportWaiting(name: string, progress: ReleaseProgress): (totalMs: number, cause: WaitCause) => void {
   let [reportedMs, nextTextMs] = [0, FIRST_TEXT_MS];
   return (totalMs, cause) => {

@@ -3,11 +3,11 @@ import type { Timers } from '@idunn/kernel';
 import { type BackgroundWork, backgroundWork } from '@idunn/kernel/helper';
 import { canRaisePriority, replacePriority, withDescendants } from './priority.ts';
 
-/** This gives nine times the weight of a service. */
+/** This `nice` value gives urgent work nine times the CPU weight of a service. */
 export const URGENT_NICE = -10;
-/** A long migration must not starve the other services. */
+/** How long work keeps its raised priority. A long migration must not starve the other services. */
 export const URGENT_MS = 10_000;
-/** A sandbox starts a session of its own, whose autogroup inherits nothing. */
+/** How often the priority is applied again. A sandbox starts its own session, whose autogroup does not inherit it. */
 const LOOK_MS = 100;
 
 /** Runs work for which visitors wait. Its programs get the CPU first, if the daemon may raise priorities. */

@@ -14,15 +14,15 @@ import { isBelow } from './view.ts';
 const READ_ONLY_NOSUID_NODEV = 7n;
 /** The kernel's file systems hold no socket and no pipe, or the sandbox has its own. */
 const KERNEL = ['/proc', '/sys', '/dev'];
-/** These have mounts for each container, which the program does not need. */
+/** The directories of container engines. They have mounts for each container, which the program does not need. */
 const ENGINES = ['docker', 'containerd', 'containers', 'kubelet', 'lxcfs'].map((name) => `/var/lib/${name}`);
-/** A look at one of these can hang, if its server does not answer. */
+/** Remote file systems. Any access to one can hang if its server does not answer. */
 const REMOTE = /^(?:autofs|nfs4?|cifs|smb3|ceph|9p|afs|fuse(?:\..+)?)$/;
-/** These cannot hold a socket or a pipe. */
+/** File systems that cannot hold a socket or a pipe. */
 const PLAIN = /^(?:vfat|exfat|proc|sysfs|rpc_pipefs)$/;
 
 export interface MachineOverlays {
-  /** These put the overlays in the place of the machine's directories. */
+  /** The mounts that put the overlays in the place of the machine's directories. */
   readonly mounts: readonly Shown[];
   /** The directories that have no overlay. */
   readonly exposed: readonly string[];
@@ -100,7 +100,7 @@ function entriesOf(directory: string): readonly string[] {
   }
 }
 
-/** Layers are named by descriptor, because a comma or a colon in a path would break the options. */
+/** Mounts one overlay. Layers are named by descriptor, because a comma or a colon in a path would break the options. */
 function mountOverlay(layers: readonly string[], target: string): boolean {
   using opened = new DisposableStack();
   const descriptors = layers.map((path) => opened.adopt(openSync(path, O_PATH | constants.O_DIRECTORY), closeSync));

@@ -1,3 +1,5 @@
+// Describes the mounts of a sandbox, and turns them into bubblewrap's arguments.
+
 import { dirname, join, relative, resolve } from 'node:path/posix';
 
 /** An entry that a program cannot write. A container can have these too. */
@@ -51,7 +53,7 @@ export function mountArguments(mounts: readonly Mount[]): readonly string[] {
   const words: string[] = [];
   for (const [path, mount] of [...byDestination(mounts)].toSorted(([a], [b]) => a.length - b.length)) {
     const outer = mountAt(path, made);
-    // Such a path may be a link, as an installed `python3` is, and bubblewrap refuses to mount on a link.
+    // Skip a path that an outer mount already shows. It may be a link, and bubblewrap refuses to mount on a link.
     if (outer !== undefined && isShownBy(outer, mount)) continue;
     const parent = dirname(path);
     // Bubblewrap would create the missing parents of a mount so that only its own user can enter them.

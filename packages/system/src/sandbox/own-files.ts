@@ -18,14 +18,14 @@ export interface OwnFiles {
   readonly hidden: readonly string[];
   /** Programs of the machine, which are shown with their libraries. */
   readonly programs: readonly string[];
-  /** The binding's `PATH` and certificates name more of those. */
+  /** The binding's variables. Its `PATH` and its certificate settings name more files to show. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly read: readonly string[];
   /** The source of each writable path. */
   readonly write: Readonly<Record<string, string>>;
-  /** The directory that it sees as /tmp and /var/tmp. Without one, they are in memory. */
+  /** The directory that the program sees as /tmp and /var/tmp. Without one, they are in memory. */
   readonly temporary?: string;
-  /** A writable directory that it sees as `/`. */
+  /** A writable directory that the program sees as `/`. */
   readonly root?: string | undefined;
 }
 

@@ -9,10 +9,12 @@ type Namespace = 'net' | 'pid' | 'ipc' | 'uts' | 'cgroup-try';
 type Capabilities = { readonly only: readonly string[] } | { readonly except: readonly string[] };
 
 export interface Sandbox {
-  /** The namespaces that it does not share with the machine. It always has its own mounts. */
+  /** The namespaces that the sandbox does not share with the machine. It always has its own mounts. */
   readonly namespaces: readonly Namespace[];
   readonly capabilities: Capabilities;
-  /** Its whole file system, in any order. The deeper mount wins, and of two at one path the later. */
+  /**
+   * The sandbox's whole file system, in any order. A deeper mount wins, and so does the later of two at the same path.
+   */
   readonly mounts: readonly Mount[];
   /** By default the caller's working directory. */
   readonly cwd?: string;
@@ -22,7 +24,7 @@ export interface Sandbox {
 /** A build step inherits nothing from the daemon: no variable, session, host name or user id. */
 interface StepSettings {
   readonly environment: Readonly<Record<string, string>>;
-  /** Whether it has a user namespace, because the daemon is not root. */
+  /** Whether the step has a user namespace, because the daemon is not root. */
   readonly mapsUser: boolean;
   /** Bubblewrap reports on the first descriptor, and reads a filter of system calls from the second. */
   readonly statusDescriptor: number;
@@ -31,10 +33,13 @@ interface StepSettings {
 
 export const NO_CAPABILITIES: Capabilities = { only: [] };
 
-/** Enough to enter a directory of another user, and for `setpriv` to become that user. */
+/** The capabilities needed to enter a directory of another user, and for `setpriv` to become that user. */
 export const TO_CHANGE_USER = { only: ['DAC_READ_SEARCH', 'SETUID', 'SETGID'] } as const;
 
-/** A program may stay root. It must not undo the mounts, open a file or a disk behind them, or change the kernel. */
+/**
+ * The capabilities of a program that stays root. It must not undo the mounts, open a file or a disk behind them, or
+ * change the kernel.
+ */
 export const CONFINED_ROOT: Capabilities = {
   except: ['SYS_ADMIN', 'DAC_READ_SEARCH', 'MKNOD', 'SYS_RAWIO', 'SYS_MODULE', 'SYS_BOOT', 'SYS_TIME'],
 };

@@ -1,10 +1,15 @@
+// Finds each service's last deployment in the history, for the dashboard's list of services.
+
 import type { History, ServiceSummary } from '@idunn/client';
 import type { TimelineEntry } from '@idunn/client/timeline';
 import type { HistoryEntry } from '@idunn/kernel';
 import type { ApiParts } from './deps.ts';
 import { historyOf } from './views.ts';
 
-/** The first page usually has the deployment. Beyond the last, the page shows the live commit from the status. */
+/**
+ * How many history entries each read takes. The first read usually finds the deployment. If none does, the dashboard
+ * shows the live commit from the status.
+ */
 const PAGES = [100, 1_000, 1_000, 1_000, 1_000];
 const OF_CODE: ReadonlySet<string | undefined> = new Set(['up', 'rollback', 'takeover']);
 

@@ -12,7 +12,7 @@ const LAST_HOUR = { rangeMs: 3_600_000, stepMs: 120_000 };
 /** A member that has died must not hold up the summaries of the others. */
 const MEMBER_WITHIN_MS = 2_000;
 
-/** What services and machines have used. */
+/** Registers the routes that report the resource usage of services and machines. */
 export function usageRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
   const lastDeploymentOf = lastDeployments(parts);
@@ -75,7 +75,7 @@ async function summariesAtHome(parts: ApiParts, targets: readonly string[]): Pro
   return answer !== 'late' && answer.ok ? answer.value.services : [];
 }
 
-/** The daemon's own machine also answers to its name in a region. */
+/** Reads the meters of the machine with this name. The daemon's own machine is also found by its name in a region. */
 async function readMachine<T>(
   parts: ApiParts,
   name: string,

@@ -1,4 +1,5 @@
-// Decides whether an app reaches its machine. A session must not control what such an app runs or reads (I11). Pure.
+// Decides whether an app has access to the machine itself, for example as root. A user of the dashboard must not
+// control what such an app runs or reads (I11). Pure.
 import {
   type Binding,
   containerOf,
@@ -11,11 +12,13 @@ import {
 
 interface AppFacts {
   readonly binding?: Binding | undefined;
-  /** The live launch, because a container keeps a grant that the binding has lost since. */
+  /** How the live version was launched. A running container keeps a grant even after the binding has lost it. */
   readonly launch?: Plan['launch'] | undefined;
   /** Whether a process is root unless the binding names a user. Without a binding: whether the live one is root. */
   readonly isRoot?: boolean;
-  /** New code is also built, and can ask for every secret of the binding. */
+  /**
+   * Set if the caller chooses new code. That code also runs build steps, and can ask for every secret of the binding.
+   */
   readonly withNewCode?: boolean;
 }
 
@@ -26,7 +29,7 @@ export function machineReach(facts: AppFacts): readonly string[] {
   return [...new Set([...reachOfBinding(facts), ...reachOfLaunch(facts)])];
 }
 
-/** The page itself gives a project root in its containers, and a port. */
+/** Leaves out the grants that the dashboard may give a project anyway: root inside its containers, and a port. */
 const beyondProject = (grants: readonly string[]): string[] =>
   grants.filter((grant) => grant !== 'root' && !grant.startsWith('port:'));
 

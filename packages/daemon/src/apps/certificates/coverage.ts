@@ -1,7 +1,12 @@
+// Decides whether a domain uses a wildcard certificate or needs its own. Pure.
+
 import type { IssuedCertificate, NameRecord } from '@idunn/drivers';
 import { isFromStaging } from './schedule.ts';
 
-/** In this last part of a wildcard's lifetime its renewal has long failed, and each name orders for itself. */
+/**
+ * If only this share of a wildcard's lifetime is left, its renewal has long failed. Each name then orders its own
+ * certificate.
+ */
 const LAST_SHARE = 0.1;
 
 /** Whether names can rely on this wildcard certificate. */

@@ -1,3 +1,5 @@
+// The DNS providers for wildcard certificates, and the checks on the credentials that go to lego, the ACME client.
+
 import type { WildcardList } from '@idunn/client';
 import { type Refusal, refusal } from '@idunn/kernel';
 
@@ -70,7 +72,7 @@ export function isOfferedLogin(code: unknown, credentials: unknown): boolean {
 /** These variables make lego or the loader read a file, run a program or take another way into the network. */
 const REACHES_MACHINE = /^(?:LEGO|LD|GLIBC|SSL|EXEC)_|_(?:FILE|PATH|DIR|PROXY)$|^[^_]*$/;
 
-/** What Idunn refuses on the command line too. */
+/** Refuses a provider or credentials that nobody may pass to lego, not even from the command line. */
 export function whyNotForLego(code: string, credentials: Variables): Refusal | null {
   const remedy =
     'Give a provider and the values of its credentials, as https://go-acme.github.io/lego/dns/ names them.';

@@ -13,7 +13,7 @@ import { PROVIDER_SETTINGS, whyNotForLego } from './dns-providers.ts';
 import { CertificateKeeper, type KeeperDeps, type KeptName } from './renewer.ts';
 
 type DnsLogin = Pick<SetWildcardRequest, 'provider' | 'credentials'>;
-/** `untried` replaces the login beside it once an order with it has succeeded. */
+/** A stored DNS login. New credentials wait in `untried`, and replace the old ones once an order with them succeeds. */
 type StoredLogin = DnsLogin & { readonly untried?: DnsLogin };
 
 /**
@@ -24,7 +24,7 @@ export class Wildcards {
   readonly #context: DaemonContext;
   readonly #hosts: Hosts;
   readonly #lego: LegoDriver;
-  /** A keeper of their own, because an order by DNS may take many minutes and must not delay the others. */
+  /** Wildcards have their own keeper, because an order by DNS may take many minutes and must not delay other orders. */
   readonly #keeper: CertificateKeeper;
   readonly #changed: () => void;
   readonly #turns = new Turns();
@@ -87,13 +87,15 @@ export class Wildcards {
       return this.#save(name, isDeepStrictEqual(working, login) ? working : { ...working, untried: login }, by);
     });
     if (!saved.ok) return saved;
-    // An order that is under way has the old credentials.
+    // Cancel any running order, because it still uses the old credentials.
     if (saved.value[0]?.change === 'changed') await this.#lego.cancel(name);
     this.follow();
     return ok(name);
   }
 
-  /** The covered names keep their copies, and order certificates of their own when those are due. */
+  /**
+   * Removes a wildcard. The covered names keep their copies, and order certificates of their own when those are due.
+   */
   async remove(name: string, by: Requester): Promise<Outcome<'removed'>> {
     if (!(await this.#names()).includes(name)) {
       const remedy = 'Run idunn certificate list.';

@@ -1,3 +1,5 @@
+// Connects the ordering and renewal of certificates to the engine's events, the API and `doctor`.
+
 import { join } from 'node:path';
 import { askedEntry, type EngineApi, type EngineEvent, isFurther, type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { CertificateAnswer, CertificateList, DoctorCheck, SetWildcardRequest, WildcardList } from '@idunn/client';
@@ -14,7 +16,7 @@ import { originOf } from './schedule.ts';
 
 export interface CertificateParts {
   list(target: string | undefined): Promise<CertificateList>;
-  /** Resolves once the order has begun. */
+  /** Orders a new certificate for the name. Resolves once the order has begun. */
   renew(name: string, by: Requester): Promise<Outcome<CertificateAnswer>>;
   listWildcards(): Promise<WildcardList>;
   /** Saves the credentials, and tries them with an order. Resolves once that has begun. */
@@ -27,7 +29,7 @@ export interface CertificateService extends CertificateParts {
   /** Reads a route again. `isAsked` skips the back-off of a failing name. */
   follow(target: string, isAsked: boolean): void;
   hear(event: EngineEvent): void;
-  /** Nothing for a fleet that asks for no certificate. */
+  /** The certificate checks of `doctor`. The list is empty if the fleet asks for no certificate. */
   doctor(): Promise<readonly DoctorCheck[]>;
   stop(): Promise<void>;
 }

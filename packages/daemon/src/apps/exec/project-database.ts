@@ -13,7 +13,7 @@ import {
   type ServerKind,
 } from '@idunn/kernel';
 
-/** Judges by the last part of the image's name, or by the name of a service that is built. */
+/** Whether a container runs this kind of database, judged by its image's name, or by its own name if it is built. */
 export const runsServer = ({ name, image }: ProjectContract['services'][number], kind: DatabaseProduct): boolean =>
   DATABASES[kind].imageNames.test(image?.replace(/^.*\//, '').split(/[:@]/)[0] ?? name);
 

@@ -1,11 +1,15 @@
-// A session of the page gets no shell that is root on the machine, or that uses a grant of the command line.
-// It does get the user of a daemon that is not root, because an admin can already deploy any code as that user.
+// Decides whether the dashboard may open a terminal in an app. It gets no shell that is root on the machine, or that
+// uses a grant which only the command line can give. A shell as the user of a non-root daemon is allowed, because an
+// admin can already deploy any code as that user.
 
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { machineReach } from '../../access/page/machine-reach.ts';
 
-/** `plan` is the live one, because a container keeps a grant that the binding has lost since. */
+/**
+ * Why the dashboard may not open a terminal, or `null`. Pass the live plan, because a running container keeps a grant
+ * even after the binding has lost it.
+ */
 export async function whyNoTerminal(
   { target, launch }: Pick<Plan, 'target' | 'launch'>,
   container: string | undefined,

@@ -6,7 +6,7 @@ import { EVENT_HEADERS, INPUT_LIMIT_BYTES } from './routes.ts';
 import type { ExecSession } from './service.ts';
 import { PageTerminal } from './terminal.ts';
 
-/** Over HTTP/1.1 a browser opens six connections. The status, a log and the keystrokes need one each. */
+/** Over HTTP/1.1 a browser opens six connections. The status, a log and the keystrokes take three, and three remain. */
 const TERMINALS_PER_PERSON = 3;
 const UNREAD_LIMIT_BYTES = 16 * 1_048_576;
 
@@ -16,7 +16,10 @@ interface OpenTerminal {
   readonly ended: Promise<unknown>;
 }
 
-/** The page's terminal. It ends when its response closes, and the gate closes that when the session ends. */
+/**
+ * Registers the routes of the dashboard's terminal. A terminal ends when its response closes, and the gate closes the
+ * response when the login session ends.
+ */
 export function terminalRoutes(
   server: FastifyInstance,
   parts: Pick<ApiParts, 'execs' | 'requester' | 'timers'>,

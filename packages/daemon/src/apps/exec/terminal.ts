@@ -3,7 +3,7 @@ import { refusal, type Timers } from '@idunn/kernel';
 import { type ExecSession, sendInput } from './service.ts';
 
 export const TERMINAL_LIMITS = {
-  /** Output that was sent and is not yet shown. The user waits for this much after Ctrl-C. */
+  /** The limit on output that was sent but not yet shown. After Ctrl-C, the user waits for at most this much. */
   unshownBytes: 128 * 1024,
   /** Pings also keep a proxy from closing a quiet response. */
   pingMs: 20_000,
@@ -61,7 +61,7 @@ export class PageTerminal {
     }
   }
 
-  /** Returns false if the shell takes no more input. */
+  /** Handles one input from the browser. Returns false if the shell takes no more input. */
   async take(input: TerminalInput): Promise<boolean> {
     this.#unansweredPings = 0;
     if (input.kind === 'stdin') this.#hasEnteredLine ||= /[\r\n]/.test(atob(input.data));

@@ -10,11 +10,13 @@ export interface PageAddition {
   readonly hasServed: boolean;
   /** The last deployment that has ended. */
   readonly transaction: string | null;
-  /** The digest that its binding has, unless somebody has edited that. */
+  /** The digest that the service's binding should have. Another digest means that somebody has edited the file. */
   readonly digest: string | null;
 }
 
-/** What the history says of a service since the page added it. `null` if it has neither been added so nor served. */
+/**
+ * Reads what has happened to a service since the page added it. `null` if the page did not add it and it never served.
+ */
 export async function readAddition(parts: Pick<ApiParts, 'history'>, target: string): Promise<PageAddition | null> {
   const entries = await parts.history({ subject: target, limit: ENTRIES_LIMIT });
   const bodies = entries.map(({ body }) => body as EntryFields);

@@ -1,4 +1,5 @@
-// An image as a compose file. The page may run root in a Compose project, which mounts nothing of the machine. Pure.
+// Writes a compose file that runs one image. The page may run root in a Compose project, which mounts nothing of the
+// machine. Pure.
 interface ImageRun {
   readonly image: string;
   readonly args?: readonly string[] | undefined;
@@ -7,7 +8,7 @@ interface ImageRun {
   readonly port: number | null;
 }
 
-/** JSON is YAML, and Compose reads `$$` as a dollar sign. */
+/** Quotes a value for a compose file. JSON is valid YAML, and Compose reads `$$` as a literal dollar sign. */
 const literal = (value: unknown): string => JSON.stringify(value).replaceAll('$', () => '$$');
 
 export function projectOfImage({ image, args = [], volumes, port }: ImageRun): { text: string; website: string } {

@@ -45,7 +45,10 @@ export async function openRepository<T>(
   return read.ok ? ok({ origin, access, found: read.value }) : refused(inForm(read.refusal, access.deployKey));
 }
 
-/** As for `idunn up`, a recipe comes first, then a compose file, and then a Dockerfile. */
+/**
+ * Finds out how a repository would be deployed. As for `idunn up`, a recipe comes first, then a compose file, and then
+ * a Dockerfile.
+ */
 export async function lookAtRepository(
   deps: Deps,
   wishes: RepositoryWishes,

@@ -20,7 +20,10 @@ export function isContainerUrl(text: string): boolean {
   return SERVER.test(text) && ADDRESS.test(address) && options.every((option) => USUAL_OPTION.test(option));
 }
 
-/** `null` if the secret has no value here. A stand-in is not worth a call of the operator's password manager. */
+/**
+ * Reads a secret's value, or returns `null` if it has none here. A secret that comes from a command is skipped, because
+ * a preview's substitute value is not worth a call of the operator's password manager.
+ */
 export async function storedText({ drivers }: PreviewDeps, binding: Binding, name: string): Promise<string | null> {
   const secret = sourceOf(binding, name);
   const read = 'command' in secret ? null : await drivers.readSecret(secret);
@@ -42,7 +45,10 @@ export async function templateValues(
   return found;
 }
 
-/** The secrets that are such a URL, as texts. So the preview gets each with its own password, and not no value. */
+/**
+ * Finds the secrets that hold the URL of a server in the project, and returns them as plain variables. The preview then
+ * gets each URL with its own password. Otherwise the variable would have no value there.
+ */
 export async function containerUrls(deps: PreviewDeps, binding: Binding): Promise<Binding['environment']> {
   const found: Binding['environment'] = {};
   for (const [name, bound] of Object.entries(binding.compose ? binding.environment : {})) {
@@ -53,7 +59,10 @@ export async function containerUrls(deps: PreviewDeps, binding: Binding): Promis
   return found;
 }
 
-/** An env file that is stored whole keeps its names and its plain settings. `null` for any other secret. */
+/**
+ * The preview's substitute for a secret that holds a whole env file. It keeps the file's names and plain settings.
+ * Returns `null` for any other secret.
+ */
 export function envFileStandIn(
   binding: Binding,
   secret: string,
@@ -69,7 +78,7 @@ export function envFileStandIn(
   try {
     return [...readEnvFile(path, text)].map(([name, value]) => `${name}=${valueOf(name, value)}\n`).join('') || null;
   } catch {
-    // Its name only looks like that of an env file.
+    // The secret is named like an env file, but does not hold one.
     return null;
   }
 }

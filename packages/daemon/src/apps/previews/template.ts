@@ -6,7 +6,7 @@ import { isContainerUrl } from './project.ts';
 
 type Variables = Binding['environment'];
 
-/** The time is fixed, because each push must give a preview the same token. */
+/** Tokens are signed with a fixed time, because each push must give a preview the same token. */
 const SIGNED_AT_MS = Date.UTC(2025, 0);
 
 /**
@@ -28,7 +28,7 @@ export function standInsInForm(
     const draw = (limit: number): number => Number.parseInt(digest(`${drawn++}:${value}`).slice(0, 8), 16) % limit;
     formed.set(value, valueInForm(form, draw));
   }
-  // Tokens come last, because their key is one of those values.
+  // Tokens are generated last, because their signing key is one of the values above.
   for (const { value, form } of all) {
     if (form?.kind !== 'token') continue;
     const key = overrides.get(form.key) ?? standIn(production.get(form.key) ?? form.key);

@@ -1,4 +1,5 @@
-// The binding of a project exists as a draft while `idunn up` asks, because Compose reads the commit on this machine.
+// Writes and discards the draft of a project's binding. The draft exists while `idunn up` asks its questions, so that
+// Compose can already read the commit on this machine.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
@@ -28,7 +29,7 @@ export async function draftProject(
 ): Promise<Outcome<ProjectSettings>> {
   const { fleet } = deps.context;
   const file = fileOf(deps, target);
-  // This proves that the name is a service's, before it is used in a path.
+  // Parsing proves that `target` is a valid service name, before the name is used in a path.
   const checked = parseBinding(draftText(target, request, '/unknown'), file);
   if (!checked.ok) return checked;
   const root = await projectMachine(deps, target, checked.value.binding.node).proposeRoot();
@@ -65,7 +66,7 @@ export async function discardProject(
     const remedy = `To end a service, run idunn remove ${target}.`;
     return refused(refusal('request-invalid', `The binding of ${target} is not a draft.`, { remedy }));
   }
-  // An earlier service of this name may come back, and then needs what it had.
+  // Skip the cleanup if a service of this name has existed. It may come back, and then needs its secrets.
   if ((await readRecord(context.store, 'target', target)) === null) {
     const parsed = parseBinding(text, file);
     for (const { name } of parsed.ok ? boundSecrets(parsed.value.binding) : []) {

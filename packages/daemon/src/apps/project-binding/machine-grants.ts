@@ -1,4 +1,5 @@
-// Whoever chooses a project's file or variables decides which program uses its grants. The page may not (I11).
+// Keeps the dashboard from changing a service that has grants on the machine. Whoever chooses a project's file or
+// variables decides which program uses those grants (I11).
 
 import { type Binding, pinnedRef } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
@@ -32,7 +33,10 @@ export async function whyReachesMachine(
   return refusal('role-insufficient', reason, { remedy });
 }
 
-/** The page may have stored other versions before the grant was given, so it deploys only the live one again. */
+/**
+ * Why the dashboard may not deploy this version of a project with grants on the machine. It may deploy only the live
+ * version again, because it may have stored other versions before the grant was given.
+ */
 export async function whyNotFromPage(
   { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
   { target, ref }: { readonly target: string; readonly ref?: string | null | undefined },

@@ -21,11 +21,11 @@ export interface ProjectMachine {
   createRoot(root: string): Promise<Outcome<unknown>>;
   /** The first port from this one on that no service or other program has. */
   freePort(from?: number): Promise<number>;
-  /** Deletes what the machine has got for a draft. */
+  /** Deletes what was sent to the machine for a draft. */
   forgetDraft(): Promise<unknown>;
 }
 
-/** The calls for a machine with an agent throw while it is silent. */
+/** Returns the calls to a project's machine. On a machine with an agent, they throw while the agent does not answer. */
 export function projectMachine(deps: Deps, target: string, node: string): ProjectMachine {
   const remote = deps.drivers.hosts.agentOf(node);
   return remote === null ? ownMachine(deps, target, node) : agentMachine(deps, target, node, remote);

@@ -30,7 +30,7 @@ export async function pasteProject(
 ): Promise<Pasted> {
   const { target } = request;
   await deps.context.fleet.read();
-  // Even a draft is somebody else's: an `idunn up` may be waiting for an answer.
+  // A draft also takes the name, because somebody's `idunn up` may be waiting for an answer.
   if (deps.context.fleet.last.targets.includes(target)) return taken(`There is a service ${target}.`);
   const source = await openPageSource(deps, request, by, signal);
   if (!source.ok) return source;
@@ -42,13 +42,13 @@ export async function pasteProject(
     pasted = (await whyUsedBefore(deps, target)) ?? (await fillDraft(deps, request, source.value, by, signal));
     return pasted;
   } finally {
-    // The request's own signal has aborted if the browser is gone.
+    // The cleanup gets its own signal, because the request's signal has aborted if the browser is gone.
     if (pasted?.ok !== true || request.adds !== true)
       await discardProject(deps, target, by, AbortSignal.timeout(DISCARD_MS));
   }
 }
 
-/** A name must not give the page the data or the secrets of an earlier service. */
+/** Refuses a name that was used before, so that the page cannot get the data or secrets of an earlier service. */
 async function whyUsedBefore({ context }: ProjectDeps, target: string): Promise<Outcome<never> | null> {
   if ((await readRecord(context.store, 'target', target)) !== null) return taken(`There was a service ${target}.`);
   const root = context.fleet.last.fleet.bindings.get(target)?.binding.state?.root;

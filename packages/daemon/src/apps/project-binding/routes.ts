@@ -34,7 +34,7 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
       if (!reading.ok) return reading;
       const survey = await drivers.hosts.local.release.surveyProject({ target, ...(ref !== null && { ref }) }, signal);
       if (!survey.ok || projectStage(reading.value.fleet.bindings.get(target)) === 'draft') return survey;
-      // It holds the old project's secrets, which only the first `up` needs.
+      // Leave out `oldProject`, because it holds the old project's secrets. Only the first `up` needs those.
       const { oldProject: _, ...rest } = survey.value;
       return ok(rest);
     }),

@@ -42,7 +42,7 @@ export async function readProject(
   });
 }
 
-/** Stores a new version, and deploys nothing. */
+/** Stores the edited files as a new version of the project, and deploys nothing. */
 export async function editProject(
   deps: ProjectDeps,
   target: string,

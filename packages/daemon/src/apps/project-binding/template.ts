@@ -34,7 +34,10 @@ function withTemplateVariables(
   return text;
 }
 
-/** Plans once more if the binding lacked such variables. The second plan then stores the generated values. */
+/**
+ * Plans a project. If its binding lacks variables that the template asks for, adds them and plans again. The second
+ * plan stores the generated values.
+ */
 export async function planWithTemplate<T>(
   { fleet }: Pick<DaemonContext, 'fleet'>,
   target: string,
@@ -53,7 +56,10 @@ export async function planWithTemplate<T>(
   return written.ok ? plan() : written;
 }
 
-/** The generated secrets that a project's data needs. Nobody else knows those of a template or of `idunn add`. */
+/**
+ * The generated secrets without which a project's data is unusable. Only Idunn knows the passwords that it generated
+ * for a template or for `idunn add`.
+ */
 export function generatedForData(binding: Binding | undefined): readonly string[] {
   if (binding?.compose === undefined || binding.preview_of !== undefined) return [];
   const passwords = (binding.compose.servers ?? []).map(({ kind }) => passwordVariableOf(kind));

@@ -18,7 +18,7 @@ const PUSHED_SOURCE = [
   'push = true',
 ];
 
-/** A draft grants nothing, so it cannot be deployed. */
+/** The text of a draft binding. A draft grants nothing, so it cannot be deployed. */
 export function draftText(target: string, request: ProjectDraft, stateRoot: string): string {
   const { commit, files = [], dockerfile, profiles = [] } = request;
   const lines = [
@@ -50,13 +50,19 @@ const PROTECTIONS = [
   ['rehearsal', 'replay', '"stop"'],
   ['watch', 'roll_back', 'true'],
 ] as const;
-/** Only for a declared health path. An error on `/` is no reason to restart the databases. */
+/**
+ * The setting that restarts a hung project. It is written only with a declared health path, because an error on `/` is
+ * no reason to restart the databases.
+ */
 const RESTART_IF_HUNG = ['continuity', 'failed_after_ms', '60_000'] as const;
 export const HUNG_AFTER_MS = 60_000;
 
 type Setting = readonly [table: string, key: string, value: string | null];
 
-/** `listen` is the address that was chosen for `request.route`. All other lines of the binding stay. */
+/**
+ * Applies a request to the binding's text. `listen` is the address that was chosen for `request.route`. All other lines
+ * of the binding stay.
+ */
 export function changedText(
   { binding, document }: BindingDocument,
   request: ChangeProjectRequest,

@@ -100,7 +100,7 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
   return null;
 }
 
-/** Only limits and the health path are part of a plan. No other form restarts the app. */
+/** Plans the edit if it changes limits or the health path. No other form changes the plan or restarts the app. */
 const isOfPlan = ({ limits, healthPath }: ChangeSettingsRequest): boolean =>
   limits !== undefined || healthPath !== undefined;
 
@@ -114,7 +114,7 @@ async function planIfNeeded(
   return (await readLive(deps, target)).plan ? planEdit(deps, edited) : ok({ notes: [notRunning(target)] });
 }
 
-/** Whoever fills in a form sees no file, so line numbers would not help. */
+/** Removes the file positions from a refusal. Whoever fills in a form sees no file, so they would not help. */
 function withoutPlaces(why: Refusal): Refusal {
   const faults = faultsOf(why);
   if (faults.length === 0) return why;

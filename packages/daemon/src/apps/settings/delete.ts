@@ -86,7 +86,7 @@ function refusedIfNeeded(binding: Binding, outside: readonly Binding[]): Outcome
   return refused(refusal('provider-in-use', `${user} needs ${target}. Nothing was deleted.`, { remedy }));
 }
 
-/** One part may need another, which then stops only in a later round. */
+/** Stops the parts of an app in rounds. A part that another part needs can stop only in a later round. */
 async function stopAll(deps: SettingsDeps, parts: readonly BindingDocument[], by: Requester): Promise<Outcome<null>> {
   const left: BindingDocument[] = [];
   for (const part of parts) {
@@ -109,7 +109,7 @@ async function runEnding(deps: SettingsDeps, target: string, ending: Ending, by:
   return result?.refusal ? refused(result.refusal) : ok(null);
 }
 
-/** Only records the wish. The previews' own runner then removes each, also after a crash. */
+/** Records that the app's previews are to be removed. Their own runner then removes each, also after a crash. */
 async function removePreviews({ parts, signal }: SettingsDeps, target: string, by: Requester): Promise<Outcome<null>> {
   const previews = await parts.previews?.();
   if (previews === undefined) return ok(null);
@@ -122,7 +122,7 @@ async function removePreviews({ parts, signal }: SettingsDeps, target: string, b
   return ok(null);
 }
 
-/** Keeps a hidden copy of the file, because the data and the backups that stay are of little use without it. */
+/** Removes a binding. A hidden copy stays, because the remaining data and backups are of little use without it. */
 async function unbind(
   { context, hosts }: SettingsDeps,
   bound: BindingDocument,

@@ -10,7 +10,10 @@ import type { SettingsDeps } from './save.ts';
 import { hasServerAccess } from './sections.ts';
 import { plainVariables } from './text.ts';
 
-/** A scrub runs with production's rights. Outside a project, Idunn itself runs the SQL, and SQL can open files. */
+/**
+ * Whether a change adds a scrub that a form may not set. A scrub runs with production's rights. Outside a project,
+ * Idunn itself runs the SQL, and SQL can open files.
+ */
 export function bringsUnsafeScrub(before: Binding, { previews, compose }: Binding, isRootDaemon: boolean): boolean {
   const known = before.previews?.neutralise.map(({ statement }) => statement) ?? [];
   const hasNewSql = previews?.neutralise.some(({ statement }) => !known.includes(statement)) === true;
@@ -18,7 +21,10 @@ export function bringsUnsafeScrub(before: Binding, { previews, compose }: Bindin
   return hasServerAccess(before, isRootDaemon) ? hasNewSql || hasNewCommand : hasNewSql && compose === undefined;
 }
 
-/** Refuses now what would refuse the first preview, and returns notes on DNS. Only a real change names an authority. */
+/**
+ * Refuses now what would refuse the first preview, and returns notes on DNS. A dry run does not set up a certificate
+ * authority.
+ */
 export async function preparePreviews(
   deps: SettingsDeps,
   before: Binding,

@@ -60,7 +60,7 @@ export async function withRepository(
   );
   if (!found.ok) return refusedInForm(binding, found.refusal, deployKey);
   const { ref, commit } = found.value;
-  // The old credential goes, so that it is never sent to another host.
+  // Remove the old credential, so that it is never sent to another host.
   let edited = ACCESS_KEYS.reduce((sum, key) => withSetting(sum, 'source', key, null), text);
   for (const line of [`origin = ${tomlOf(origin)}`, `ref = ${tomlOf(ref)}`, ...lines]) {
     const [key = '', value = ''] = line.split(/ = (.*)/s);
@@ -69,7 +69,7 @@ export async function withRepository(
   return ok({ text: edited, secrets, note: noteOn(ref, commit) });
 }
 
-/** Another branch of the same repository is planned, with the stored credential. */
+/** Switches to another branch of the same repository, and checks it by planning with the stored credential. */
 async function withRef(deps: SettingsDeps, binding: Binding, before: string, ref: string): Promise<Outcome<Connected>> {
   const text = withSetting(before, 'source', 'ref', tomlOf(ref));
   const edited = parseBinding(text, `${binding.target}.toml`);

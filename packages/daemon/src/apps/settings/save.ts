@@ -55,7 +55,7 @@ export async function planEdit(
   const notes = planned.value.warnings ?? [];
   if (live === undefined) return ok({ notes: [...notes, notRunning(target)] });
   const { difference } = await deps.parts.compared(planned.value.plan);
-  // Where the next commit comes from changes nothing about the one that runs.
+  // A change of only the source affects the next commit, and not the version that runs.
   const runsAlike = difference?.changes.every(({ setting }) => /^(?:binding$|source\.)/.test(setting));
   return ok({ notes, ...(difference && !runsAlike && { difference }) });
 }
@@ -84,7 +84,7 @@ export async function saveEdit(
   { text, deploys, by }: { readonly text: string; readonly deploys: boolean; readonly by: Requester },
   review: ReviewedEdit,
 ): Promise<Outcome<ReviewedEdit>> {
-  // The history gets no value, because a variable may hold a password.
+  // The history gets only the names of the changed sections, because a variable's value may be a password.
   const name = namesOfSettings(review.changes.map(({ setting }) => setting));
   const history = text === saved.document.text ? [] : [{ kind: 'settings.changed', body: { name: name || 'text' } }];
   const applied = await applyEdit(deps, saved, { text, history, deploys, by });

@@ -30,7 +30,10 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
   return (Object.keys(has) as SettingsSection[]).filter((section) => has[section]);
 }
 
-/** Whoever chooses the repository chooses the code that uses the binding's grants (I11). */
+/**
+ * Whether new code in this service could reach the machine. Whoever chooses the repository chooses the code that uses
+ * the binding's grants (I11).
+ */
 export function hasServerAccess(binding: Binding, isRootDaemon: boolean): boolean {
   // An agent may be root although the daemon is not.
   const isRoot = isRootDaemon || binding.node !== MACHINE;

@@ -42,13 +42,13 @@ export function editedText(bound: BindingDocument, request: Request): string {
     else text = withoutTable(text, 'health');
   } else if (healthPath === null && binding.compose?.health !== undefined) {
     set('compose', { health: null });
-    // That line came with the path. An error on `/` is no reason to restart the databases.
+    // This timeout was written with the health path, so remove both. An error on `/` must not restart the databases.
     if (binding.continuity.failed_after_ms === HUNG_AFTER_MS) set('continuity', { failed_after_ms: null });
   }
   if (backups) {
     const zone = backups.cron === null || backups.timeZone === 'UTC' ? null : backups.timeZone;
     set('state', { backup_schedule: backups.cron, backup_time_zone: zone, backup_keep: backups.keep });
-    // Without a schedule, the count is valid only for a service whose deployments take backups.
+    // Without a schedule, `backup_keep` is valid only for a service whose deployments take backups.
     if (backups.cron === null && !parseBinding(text, document.file).ok)
       text = withSetting(text, 'state', 'backup_keep', null);
   }

@@ -1,3 +1,5 @@
+// Reads a service's current settings for the forms of the dashboard.
+
 import type { ServiceSettings } from '@idunn/client';
 import { type AnyPlan, type Binding, isStaticPlan, PUSHED_ORIGIN, projectOf } from '@idunn/config';
 import { digestBytes, type Outcome, ok } from '@idunn/kernel';

@@ -22,10 +22,16 @@ import { stagingOrder, withheldGrants } from './bindings.ts';
 import { carryCommit } from './carry.ts';
 import { cannot, machineOf, membersOf, type StagingChange, type StagingWork } from './work.ts';
 
-/** Above the ports of previews, which may be chosen before a binding names them. */
+/**
+ * A staging's parts get ports above those of previews, because a preview's port may be chosen before a binding names
+ * it.
+ */
 const FIRST_PART_PORT = 19_000;
 
-/** Safe to repeat: the app's binding is written last, and once it exists nothing is written again. */
+/**
+ * Creates a staging. This is safe to repeat: the app's binding is written last, and once it exists nothing is written
+ * again.
+ */
 export async function addStaging(work: StagingWork): Promise<Outcome<StagingChange>> {
   const { context, request, app, target } = work;
   const [existing] = membersOf(work);
@@ -70,7 +76,7 @@ async function writeBindings(work: StagingWork, machine: string): Promise<Outcom
     const stored = await storeSecrets(work, order, one, by);
     if (!stored.ok) return stored;
     const { binding, document, digest } = one.bound;
-    // An agent's machine gets its users and directories with its powers.
+    // Create users and directories only on this machine. An agent's machine gets them when its owner grants the powers.
     const here = (name: string | undefined): string[] => (isHere && name !== undefined ? [name] : []);
     const needs = { users: here(binding.workload.user), directories: here(binding.state?.root), replaces: true };
     const file = { path: document.file, text: document.text };

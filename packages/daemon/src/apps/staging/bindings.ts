@@ -1,4 +1,5 @@
-// A staging's bindings are a preview's, without the confinement: its code is reviewed, and its build goes live. Pure.
+// Generates a staging's bindings. They are like a preview's, but without the confinement, because a staging runs
+// reviewed code and its build goes live. Pure.
 
 import { type Binding, type BindingDocument, isStaticBinding, serverStoreOf } from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
@@ -29,7 +30,7 @@ export const withheldGrants = ({ compose, workload }: Binding): readonly string[
 
 export function stagingOrder(production: Production, place: StagingPlace): PreviewOrder {
   const { target, route } = production.app.binding;
-  // Production's visitors come by a domain, so a bare port must not open staging to everybody.
+  // If production is reached by a domain, staging listens on loopback, so that its port is not open to everybody.
   const isPrivate = route === undefined || route.names.length > 0 || route.tls !== undefined;
   const host = isPrivate ? '127.0.0.1' : route.listen.host;
   return {
@@ -51,7 +52,7 @@ function adapted(
   { node, isRoot, app }: StagingPlace & { readonly app: string },
 ): BindingCopy {
   const [{ binding }, written] = [from, from.document.value];
-  /** The preview's table with these keys of production's, and with `more`. */
+  /** Takes a table of the preview's binding, and adds `more` and the named keys of production's table. */
   const extended = (name: string, keys: string, more: object = {}): unknown =>
     copy.table[name] && unlessEmpty({ ...Object(copy.table[name]), ...pick(written[name], keys), ...more });
   const { runner, secrets } = buildOf(from);
@@ -91,7 +92,10 @@ function adapted(
   return { ...copy, table, secrets: { ...copy.secrets, ...secrets }, missing: [...copy.missing, ...missing] };
 }
 
-/** Staging's build goes live in production, so its steps get all that production's get. No program sees those. */
+/**
+ * The build settings of a staging. Its build goes live in production, so its build steps get the same variables and
+ * secrets as production's. The running app does not see them.
+ */
 function buildOf({ binding, document }: BindingDocument) {
   const secrets: Record<string, SecretSource> = {};
   const runner = mapValues(binding.runner, ({ environment }, name) => ({

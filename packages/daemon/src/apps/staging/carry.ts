@@ -12,7 +12,10 @@ import type { StagedBuild, StagingCall } from './work.ts';
 export const tooOldOrAway = (machine: string): Outcome<never> =>
   refused(tooOldFor(machine, 'that, or is not connected'));
 
-/** A commit of an origin needs no copy. A pushed one becomes the newest push, so a plain `up` does not go back. */
+/**
+ * Copies a pushed commit to `target`, where it becomes the newest push, so that a plain `up` does not go back to an
+ * older one. A commit from a Git origin needs no copy.
+ */
 export async function carryCommit(
   { context, drivers, signal }: StagingCall,
   { target: from, source: { origin, commit } }: AnyPlan,
@@ -54,7 +57,7 @@ export const keepBuild = (
   root: string,
 ): Promise<Outcome<string>> => drivers.builds.export({ ...staged, root }, join(context.directories.cache, 'builds'));
 
-/** The other machine pulls the remaining images by their digests. */
+/** The ids of the images that the project has built. The other machine pulls the remaining images by their digests. */
 async function builtImages(root: string): Promise<ReadonlySet<Digest>> {
   const text = await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8');
   const images = Object.values<{ id: Digest; pulledAs: string | null }>(JSON.parse(text));

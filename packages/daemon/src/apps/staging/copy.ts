@@ -30,7 +30,7 @@ export const copyDown = (work: StagingWork): Promise<Outcome<StagingChange>> =>
 
 interface IncomingCopy {
   readonly target: string;
-  /** Production's binding. If that is in another fleet, the target's own stands in. */
+  /** Production's binding, or the target's own binding if production is in another fleet. */
   readonly app: Binding;
   readonly reason: string;
   readonly open: (state: StateContract) => Promise<Outcome<Readable>>;

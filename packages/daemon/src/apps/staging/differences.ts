@@ -1,12 +1,15 @@
 import { type AnyPlan, projectOf } from '@idunn/config';
 
 export interface PromotionSide {
-  /** Those of the binding's build steps, with a digest for each secret. That of a command is `null`, and fits any. */
+  /**
+   * The variables of the binding's build steps, with a digest in place of each secret. A secret that comes from a
+   * command is `null`, which matches any value.
+   */
   readonly variables: Readonly<Record<string, string | null>>;
   readonly plan: Pick<AnyPlan, 'target' | 'launch' | 'tools' | 'runners'>;
 }
 
-/** These say where a machine has its programs and how it downloads, and do not end up in a build. */
+/** These variables say where a machine has its programs and how it downloads, and do not end up in a build. */
 const OF_MACHINE = /^(?:PATH|npm_config_nodedir)$|_PROXY$/i;
 
 /** Why staging's build is not the one that production would make; `null` if nothing speaks against it. Pure. */
@@ -16,7 +19,7 @@ export function whyOtherBuild(
 ): { readonly reason: string; readonly remedy: string } | null {
   const [from, to] = [staging.plan.target, production.plan.target];
   const [own, theirs] = [new Map(Object.entries(staging.variables)), new Map(Object.entries(production.variables))];
-  // The binding may have changed since the build.
+  // Prefer the values in staging's plan, because the binding may have changed since the build.
   for (const [name, value] of Object.values(staging.plan.runners).flatMap((one) => Object.entries(one.environment)))
     if (own.has(name)) own.set(name, value);
   const names = [...new Set([...own.keys(), ...theirs.keys()])].filter(

@@ -66,7 +66,7 @@ export function memberProduction(call: StagingCall, peers: Peers, member: string
   };
 }
 
-/** The gate lets in only a member that acts for the operator. */
+/** Registers the route on production's side. The gate lets in only a member that acts for the operator. */
 export function serveProduction(gate: FastifyInstance, parts: ApiParts): void {
   const { drafting } = parts;
   if (drafting === undefined) return;

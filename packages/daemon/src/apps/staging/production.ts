@@ -65,7 +65,7 @@ async function scrubbedBackup(call: StagingCall, target: string, copy: CopyDownO
   const served = record && record.down?.left !== true && lastServed(record);
   const plan = served && (await readServicePlan(context.store, served.plan));
   if (!served || !plan) return notServing(target);
-  // I13
+  // A revoked build must not run (I13).
   const permitted = parts.engine.releases.permit(served.build);
   if (!permitted.ok) return permitted;
   const keeper = new BackupKeeper(context, drivers, parts.engine);

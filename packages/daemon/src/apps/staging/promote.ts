@@ -48,14 +48,17 @@ async function prepare(work: StagingWork, staging: Binding): Promise<Outcome<Sta
   const release = await drivers.hosts.on(plan.machine).release.installed(staged.release);
   if (!release.ok) return release;
   const { build } = release.value;
-  // I13
+  // A revoked build must not be promoted (I13).
   const permitted = parts.engine.releases.permit(build);
   if (!permitted.ok) return permitted;
   const received = await production.receive({ plan, release: release.value }, live.value.plan);
   return received.ok ? ok({ kind: 'up', target, ref: commit, promoted: { from, build } }) : received;
 }
 
-/** A fix that went straight to production must not be taken back unnoticed. A plain folder has no history to ask. */
+/**
+ * Refuses a commit that does not contain production's, so that a promotion does not silently undo a hotfix. A plain
+ * folder has no Git history, and is not checked.
+ */
 async function whyBehind({ drivers, signal }: StagingWork, staging: Binding, commit: string, live: AnyPlan) {
   const minimumRevision = live.source.commit;
   if (minimumRevision === commit || hasNoRepository(staging)) return null;

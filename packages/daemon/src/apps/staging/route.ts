@@ -8,7 +8,9 @@ import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 import { uploadRoute } from '../../access/api/upload.ts';
 import { answerWithProgress } from '../../access/api/with-progress.ts';
 
-/** The work ends with the request. Commands that it has queued by then go on. */
+/**
+ * Registers the route for stagings. The work stops when the request closes, but commands that are already queued go on.
+ */
 export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const [closing, turns] = [new AbortController(), new Turns()];
   server.addHook('preClose', async () => closing.abort());
@@ -17,7 +19,7 @@ export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: Kn
     const caller = { by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
     return answerWithProgress(reply, (note) => {
       const progress = (text: string): void => note({ schema: 'idunn.staging-progress/v1', text });
-      // Each addition must see the ports that the last one took.
+      // All additions share one queue, because each must see the ports that the previous one took.
       const queue = body.action === 'add' ? '' : params.target;
       return turns.take(queue, () => changeStaging(parts, params.target, body, { ...caller, progress }));
     });

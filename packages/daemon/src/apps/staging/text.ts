@@ -4,7 +4,7 @@ import { MARKS } from '@idunn/kernel/messages';
 
 type Entry = readonly [key: string, value: unknown];
 
-/** Each entry of these has a table of its own. */
+/** The sections in which each entry is written as its own table, such as `[runner.NAME]`. */
 const NAMED: ReadonlySet<string> = new Set(['runner', 'interpreter', 'network', 'secret', 'link', 'process']);
 
 const isTable = ([, value]: Entry): boolean => typeof value === 'object' && !Array.isArray(value);
@@ -14,7 +14,7 @@ const sectionOf = (name: string, table: unknown): string => `\n[${name}]\n${entr
 
 /** Lays a binding out as `init` does, with one line for each setting, because people and commands edit it later. */
 export function stagingText(app: string, binding: object): string {
-  // This drops the keys without a value.
+  // The round trip through JSON drops the keys whose value is `undefined`.
   const entries = entriesOf(JSON.parse(JSON.stringify(binding)));
   const sections = entries
     .filter(isTable)

@@ -23,7 +23,7 @@ export function withoutProduction(
     const host = serverHostOf(name, value);
     if (host !== undefined && !isOwn(host)) {
       missing.push(name);
-      // A recipe that lists the variable needs a value.
+      // If the recipe lists the variable, it needs a value, so it is emptied instead of removed.
       if (isAlwaysGiven(bound)) delete environment[name];
       else environment[name] = '';
     } else if (roots !== undefined && !hasContainers) {

@@ -1,4 +1,4 @@
-// What the three actions on a staging have in common.
+// The types and helpers that adding a staging, copying data to it and promoting it have in common.
 
 import type { Readable } from 'node:stream';
 import type { Requester } from '@idunn/authority';
@@ -10,7 +10,7 @@ import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { PreviewDeps } from '../previews/deps.ts';
 import type { PromotionSide } from './differences.ts';
 
-/** This daemon, and who asks it. */
+/** The daemon's dependencies, and the caller of one request. */
 export interface StagingCall extends PreviewDeps {
   readonly by: Requester;
   readonly signal: AbortSignal;
@@ -22,7 +22,7 @@ export interface StagingWork extends StagingCall {
   /** Production's binding. */
   readonly app: BindingDocument;
   readonly production: ProductionPort;
-  /** Staging's service. */
+  /** The name of the staging service. */
   readonly target: string;
 }
 
@@ -38,7 +38,7 @@ export interface ProductionPort {
   read(target: string): Promise<Outcome<{ readonly plan: AnyPlan; readonly variables: PromotionSide['variables'] }>>;
   /** Gives the service whose plan is `live` a build and its commit. */
   receive(staged: StagedBuild, live: AnyPlan): Promise<Outcome<unknown>>;
-  /** The app's command is the first. */
+  /** Deploys to production. The app's command must come before those of its parts. */
   deploy(orders: readonly StagingCommand[], reason: string): Promise<Outcome<StagingChange['commands']>>;
   /** A new backup, scrubbed on the machine that has the data. */
   scrubbed(target: string, order: CopyDownOrder): Promise<Outcome<Readable>>;

@@ -1,4 +1,5 @@
-// A rollback starts a release with its old variables, and leaves the binding as it is. So the next start undoes that.
+// Warns about the variables that a rollback has undone. A rollback starts a release with its old variables, but leaves
+// the binding as it is. So the next deployment brings the newer values back.
 import { type Admission, admissionsOf } from '@idunn/authority';
 import type { Binding, Plan } from '@idunn/config';
 import type { DaemonContext } from '../../core/context.ts';
@@ -27,7 +28,10 @@ export const keepBackAdvice = (
   command: `${takingVariables(target, names, release)} --no-restart`,
 });
 
-/** Idunn fills in a variable with placeholders, so such a variable is nobody's change. */
+/**
+ * The names of the variables in the wanted state. Those with placeholders are left out, because Idunn fills them in and
+ * no person has changed them.
+ */
 const namesIn = (binding: Binding, plan: Plan, wanted: 'deployed' | 'pending'): string[] =>
   listVariables(binding, plan, new Set())
     .filter(({ state, setting }) => state === wanted && setting !== null && setting.kind !== 'slots')

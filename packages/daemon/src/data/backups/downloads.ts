@@ -5,7 +5,7 @@ import { type Ids, messageOf, type Outcome, ok, refusal, refused, type Timers } 
 import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
 
 export const TICKET_LIFETIME_MS = 60_000;
-/** For each service. A download of a backup in parts keeps a copy of it on the disk. */
+/** The limit on open downloads for each service. Each download of a backup in parts keeps a copy on the disk. */
 export const DOWNLOADS_LIMIT = 3;
 
 interface Owner {
@@ -55,7 +55,7 @@ export class BackupDownloads {
     return ok(ticket);
   }
 
-  /** The caller reads or destroys the content. */
+  /** Exchanges a ticket for its download. The caller must read or destroy the stream. */
   redeem(ticket: string, { target, actor }: Owner): Outcome<Pick<Download, 'file' | 'content'>> {
     const download = this.#open.get(ticket);
     if (

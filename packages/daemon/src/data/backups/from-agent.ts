@@ -1,4 +1,4 @@
-// A laptop downloads a backup from the daemon's cache, where an agent cannot write.
+// Fetches a backup from an agent into the daemon's cache, from where a laptop can download it.
 import { writeFile } from 'node:fs/promises';
 import { join, win32 } from 'node:path';
 import type { BackupAnswer } from '@idunn/client';
@@ -33,7 +33,7 @@ export async function fetchFromAgent(
       reason: `The backup is ${backup.file} on ${machine}, and was not downloaded: ${why.reason}`,
     });
   }
-  // Nothing prunes a manual backup, so a nightly download would fill the agent's disk.
+  // Delete the agent's copy. Nothing prunes a manual backup, so nightly downloads would fill its disk.
   await Promise.allSettled([backups.remove(backup.target, backup.file)]);
   return ok({ ...backup, file, ...(parts.length > 0 && { parts }) });
 }

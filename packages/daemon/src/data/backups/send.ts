@@ -25,7 +25,7 @@ export async function sendBackup(
   if (destination === undefined) return refused(notAttached(to));
   if (destination.write === undefined)
     return refused(refusal('agent-too-old', `The agent of ${to} is too old to receive a backup.`));
-  // The receiver would report a fault of the sender as its own.
+  // Remember the sender's errors, because the receiver would report them as its own.
   const faults: unknown[] = [];
   async function* counted(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let bytes = 0;

@@ -23,10 +23,10 @@ import { BackupKeeper } from './manager.ts';
 import { withBackupPath } from './own-backup.ts';
 import { BackupUploads } from './uploads.ts';
 
-/** By default, nginx takes no larger request. */
+/** The largest piece of an upload. By default, nginx accepts no larger request. */
 const PIECE_LIMIT_BYTES = 1024 * 1024;
 
-/** An operator may have renamed the file, and the name goes into a header. */
+/** The file name of a download. It goes into a header, so odd characters from an operator's renaming are replaced. */
 const nameOf = (file: string): string =>
   basename(file)
     .replace(/\.parts$/, '.tar.gz')
@@ -114,7 +114,7 @@ async function keepUpload(
     isSession(request) && (await whyReachesMachine(parts.domains, target, `Run idunn restore ${target} --from FILE`));
   if (why) return refused(why);
   const { fleet } = context.fleet.last;
-  // A server's files include its configuration, which can name programs to run.
+  // Refuse an upload for a database server: its files include its configuration, which can name programs to run.
   if (backupOfServer(fleet.bindings.get(target)?.binding) === 'store') {
     const remedy = 'Upload a backup of its app, which holds the database.';
     return refused(refusal('backup-not-accepted', `${target} is a database server.`, { remedy }));

@@ -31,7 +31,7 @@ const BROKEN_OFF = refusal('upload-incomplete', 'The upload was interrupted, or 
   remedy: 'Upload the file again.',
 });
 
-/** A service has one upload at a time, and a new one replaces it. */
+/** The uploads in progress. A service has one upload at a time, and a new one replaces it. */
 export class BackupUploads {
   readonly #timers: Timers;
   readonly #open = new Map<string, OpenUpload>();
@@ -76,7 +76,9 @@ export class BackupUploads {
   }
 }
 
-/** A piece at another offset is ignored. The answer tells its sender where to go on. */
+/**
+ * Writes a piece to the upload's stream. A piece at the wrong offset is ignored, and the answer says where to resume.
+ */
 async function passOn(upload: OpenUpload, { offset, bytes }: BackupPiece): Promise<Progress> {
   const { content, size } = upload;
   if (offset + bytes.length > size) return refused(refusal('request-invalid', 'The piece ends after the file.'));

@@ -38,7 +38,7 @@ export function partsOfListing(fleet: Fleet, app: string): Pick<Backups, 'partsW
   return { ...(parts.length > 0 && { partsWithData: parts }), ...(dataIn !== null && { dataIn }) };
 }
 
-/** A backup that was written elsewhere takes its snapshots along. */
+/** Copies the snapshots of an app's parts beside a backup that was written to another directory. */
 export async function withPartsBeside(host: AgentServers, backup: BackupAnswer): Promise<Outcome<BackupAnswer>> {
   const parts: NonNullable<BackupAnswer['parts']> = [];
   for (const part of backup.parts ?? []) {

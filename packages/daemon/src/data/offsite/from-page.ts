@@ -1,4 +1,5 @@
-// The fleet's own backup holds every secret and key. Whoever chooses its recovery key can read them all.
+// Limits how the dashboard sets up off-site backups. The fleet's own backup holds every secret and key, so whoever
+// chooses its recovery key can read them all.
 import { WHOLE_FLEET } from '@idunn/authority';
 import type { Offsite } from '@idunn/client';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
@@ -8,11 +9,14 @@ import { isGuest } from '../../access/api/requester.ts';
 import type { ParsedRequest } from '../../access/api/serve.ts';
 import type { DaemonContext } from '../../core/context.ts';
 
-/** In a region, the settings come from the app's home, but the form would set the bucket of the page's machine. */
+/**
+ * Why the dashboard offers no form for the bucket. In a region, the app may run on another machine, but the form would
+ * set the bucket of the machine that serves the dashboard.
+ */
 export const whyNoBucketForm = (request: FastifyRequest): string | undefined =>
   isGuest(request) ? 'This app runs on another server. Set up the bucket in that server’s dashboard.' : undefined;
 
-/** A session sets only the first recovery key. The history notes who chose the bucket. */
+/** Sets up the bucket from the dashboard, which may set only the first recovery key. The history notes who did so. */
 export async function initFromPage(
   context: DaemonContext,
   offsite: OffsiteParts,

@@ -10,7 +10,10 @@ import type { DaemonContext } from '../../core/context.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { namesIn } from '../records-tool/context.ts';
 
-/** The app's parts, and then the app. Each document names the file that it will have in `directory`. */
+/**
+ * Reads the bindings of the app's parts, and then the app's. Each document names the file that it will have in
+ * `directory`.
+ */
 export async function bindingsInBackup(
   configuration: string,
   service: string,
@@ -44,7 +47,7 @@ export interface FittedBindings {
   readonly changes: readonly string[];
 }
 
-/** Each binding keeps its ports and its data directory, unless something on this machine has them. */
+/** Fits bindings to this machine. Each keeps its ports and its data directory, unless they are already taken here. */
 export async function fitBindings(
   context: DaemonContext,
   arriving: readonly BindingDocument[],
@@ -84,7 +87,10 @@ export async function fitBindings(
   return refused(refusal('init-exists', `${basename(fault.file)} does not fit here: ${fault.message}.`, { remedy }));
 }
 
-/** Variables follow the data. Those of a Compose project name paths in its containers, which do not change. */
+/**
+ * Sets a binding's data directory, and updates the variables that name a path in it. A Compose project's variables
+ * stay, because they name paths inside its containers.
+ */
 export function withDataDirectory(text: string, { state, compose, environment }: Binding, root: string): string {
   let changed = withSetting(text, 'state', 'root', tomlOf(root));
   if (state === undefined || compose !== undefined) return changed;

@@ -2,7 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 
-/** Exists from before a service's first file arrives from another fleet until it serves, so that a repeat goes on. */
+/**
+ * Records that a service is being imported from another fleet, so that a repeated command resumes the import. It is
+ * written before the first file arrives, and kept until the service serves.
+ */
 export interface ImportIntent {
   /** The lost machine's folder in the bucket. */
   readonly source: string;

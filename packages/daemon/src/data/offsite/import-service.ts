@@ -29,7 +29,10 @@ interface Unpacked {
   readonly state: string;
 }
 
-/** It starts nothing. A repeat keeps the bindings that have arrived, which the operator may have corrected. */
+/**
+ * Imports a service without starting it. A repeat keeps the bindings that have arrived, which the operator may have
+ * corrected.
+ */
 export async function importService(
   context: DaemonContext,
   request: ImportServiceRequest,
@@ -37,7 +40,7 @@ export async function importService(
 ): Promise<Outcome<ImportedService>> {
   const { directory } = context.fleet;
   const site = { ...context.machine, directory };
-  // The fleet's own backup uses the scratch directory in the state directory.
+  // The import needs its own scratch directory, because the fleet's backup uses the usual one.
   const parent = join(context.directories.state, '.importing');
   await mkdir(parent, { recursive: true, mode: 0o700 });
   await using scratch = await scratchIn(parent);
@@ -90,7 +93,7 @@ async function begin(
   return written.kind === 'durable' ? fitted : refused(refusal('files-unusable', `${file}: ${written.because}`));
 }
 
-/** The binding comes last, so that no plan generates a secret or starts on an empty state. */
+/** Adds one service. Its binding is written last, so that no plan generates a secret or starts on an empty state. */
 async function addTarget(
   context: DaemonContext,
   { binding, document }: BindingDocument,
@@ -107,7 +110,8 @@ async function addTarget(
   const authority = await copyAuthority(context, binding, old);
   if (!authority.ok) return authority;
   if (binding.state !== undefined) {
-    // A service that has had a state starts only once that is restored (I15). A conflict is the record of a first try.
+    // Record that the service has had a state, so that it starts only after a restore (I15). A conflict means that an
+    // earlier attempt has written this record.
     const next = { ...blankTarget(target, MACHINE), state: {} } as unknown as RecordValue;
     const mutations = [{ key: keyOf('target', target), expect: 'absent', next } as const];
     const result = await context.store.commit({ mutations, history: [] });
@@ -118,7 +122,10 @@ async function addTarget(
   return grantBinding(context, grant, { digest: digestBytes(text) }, by);
 }
 
-/** With its old certificates, the service is ready before its domain points here. Shared files are never replaced. */
+/**
+ * Copies a service's files from the old fleet, without replacing shared ones. With its old certificates, the service is
+ * ready before its domain points here.
+ */
 async function copyFiles({ directories, fleet }: DaemonContext, binding: Binding, old: Unpacked): Promise<void> {
   const { target, route, policy } = binding;
   for (const name of [join('pushes', target), bundleOf('', target)])
@@ -147,7 +154,10 @@ async function copy(from: string, to: string, force: boolean): Promise<void> {
   await syncTree(to);
 }
 
-/** The operator has agreed to the terms of the old fleet's certificate authority. */
+/**
+ * Takes over the old fleet's `[acme]` if this fleet has none. The operator has already agreed to that authority's
+ * terms.
+ */
 async function copyAuthority({ fleet }: DaemonContext, { route }: Binding, old: Unpacked): Promise<Outcome<unknown>> {
   if (route?.tls?.acme !== true || fleet.last.fleet.acme !== undefined) return ok(null);
   const file = join(old.configuration, 'fleet.toml');

@@ -8,7 +8,7 @@ import type { StoredMarker } from './markers.ts';
 export interface SeenInBucket {
   /** The markers that apply to this machine. */
   readonly markers?: readonly StoredMarker[];
-  /** The objects of markers that were judged as drills. */
+  /** The object names of the markers that were judged as drills: practice restores beside a running production. */
   readonly drills?: readonly string[];
   readonly lastDrill?: StoredMarker;
   /** The bucket refused this machine's key while its services ran. */
@@ -22,7 +22,7 @@ export interface SeenInBucket {
 }
 
 export interface LastSeen {
-  /** Empty once `[offsite]` is gone, or names another bucket. */
+  /** Returns what was last seen. The result is empty once `[offsite]` is gone or names another bucket. */
   read(): SeenInBucket;
   update(change: SeenInBucket): Promise<void>;
 }
@@ -35,7 +35,7 @@ interface Deps {
 
 /** Keeps what the bucket last showed, so that the next daemon knows it while the bucket is unreachable. */
 export async function openLastSeen({ directories, fleet, log }: Deps): Promise<LastSeen> {
-  // A fleet's backup leaves out names that begin with a dot.
+  // The name begins with a dot, so that the fleet's backup leaves this file out.
   const file = join(directories.state, '.offsite-seen.json');
   let kept: SeenInBucket & { readonly bucket?: string | undefined } = await readFile(file, 'utf8')
     .then((text) => Object(JSON.parse(text)))

@@ -51,7 +51,10 @@ const KEY_REVOKED = {
   clearedBy: 'idunn offsite init URL with a key that works, or delete [offsite] from fleet.toml',
 };
 
-/** The wait is both a hold and a freeze, because a restart and a deployment would each start on the old data. */
+/**
+ * Blocks starts after a boot while the daemon waits for the bucket. The wait is both a hold and a freeze, because a
+ * restart and a deployment would each start on the old data.
+ */
 export function withBootWait(
   stops: FreezePort,
   watch: Pick<MarkerWatch, 'waitingSinceMs' | 'isKeyRevoked'>,

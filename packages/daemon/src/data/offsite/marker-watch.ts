@@ -15,7 +15,10 @@ import { isOfWholeFleet, markerObject, type StoredMarker } from './markers.ts';
 export const CHECK_EVERY_MS = 60_000;
 /** How long a daemon's start waits for the bucket, and the pause between attempts after a boot. */
 export const FIRST_ANSWER_MS = 5_000;
-/** After a boot, services wait this long for the bucket. Then they start, or its outage would be theirs too (I9). */
+/**
+ * After a boot, services wait this long for the bucket. Then they start anyway, so that an outage of the bucket does
+ * not keep them down (I9).
+ */
 export const BOOT_WAIT_MS = 120_000;
 
 export interface MarkerWatchDeps {
@@ -48,7 +51,7 @@ export class MarkerWatch {
   async start(): Promise<void> {
     const { isConfigured, seen, clock, timers, log } = this.#deps;
     if (!isConfigured()) return;
-    // Without an earlier boot on record, this is an upgrade or a new bucket.
+    // Wait only after a reboot. If no earlier boot is on record, this is an upgrade or a new bucket.
     if ((seen.read().bootId ?? clock.bootId) !== clock.bootId) {
       this.#waitingSinceMs = clock.wallMs();
       this.#cancelWait = timers.after(BOOT_WAIT_MS, () => {
@@ -78,7 +81,7 @@ export class MarkerWatch {
     return this.#deps.isConfigured() ? this.#waitingSinceMs : null;
   }
 
-  /** The key worked before this boot, and is refused now. Operators revoke that of a lost machine. */
+  /** Whether the bucket refuses a key that worked before this boot. Operators revoke the key of a lost machine. */
   get isKeyRevoked(): boolean {
     return this.#isKeyRevoked;
   }
@@ -124,17 +127,18 @@ export class MarkerWatch {
   }
 
   /**
-   * Operators try the restore of a whole fleet beside production, which must serve on. So its marker stops nothing on
-   * a machine whose services have run since before it, in this boot.
+   * Whether a marker comes from a drill. Operators practise the restore of a whole fleet while production keeps
+   * serving. So such a marker stops nothing if this machine's services have run, in this boot, since before it was
+   * written.
    */
   #isOfDrill(marker: StoredMarker): boolean {
     const { drills = [], bootId, startedUnansweredMs = null } = this.#deps.seen.read();
     if (drills.includes(markerObject(marker))) return true;
     if (!isOfWholeFleet(marker) || this.markers.some(isOfWholeFleet)) return false;
-    // An earlier version read no markers and has served on, so its upgrade must not stop anything.
+    // An earlier version of Idunn read no markers and kept serving, so an upgrade must not stop anything.
     if (bootId === undefined) return true;
     if (bootId !== this.#deps.clock.bootId) return false;
-    // A marker that an answer in this boot lacked is newer than the boot, whatever the clocks say.
+    // If the bucket has answered in this boot without the marker, the marker is newer, whatever the clocks say.
     return startedUnansweredMs === null || startedUnansweredMs < marker.atMs;
   }
 

@@ -15,7 +15,9 @@ export interface RestoreMarker {
 /** `atMs` is by the store's clock. */
 export type StoredMarker = RestoreMarker & { readonly atMs: number };
 
-/** No machine's folder has this name, because each has a random part. */
+/**
+ * Stands for all machines of a fleet in a marker's name. It cannot clash, because a machine's folder has a random part.
+ */
 const ALL = 'all';
 const OBJECT = /^([\w-]+)\/restored\/([\w-]+)\/from\/([\w-]+)\/to\/([\w-]+\/[\w-]+)$/;
 
@@ -24,7 +26,7 @@ export const markersIn = (fleet: string): string => `${fleet}/restored/`;
 export const markerObject = ({ target, from, to }: RestoreMarker): string =>
   `${markersIn(fleetOf(from))}${target}/from/${from.split('/')[1] ?? ALL}/to/${to}`;
 
-/** `null` for an object that is no marker. */
+/** Parses an object's name. Returns `null` if the object is not a marker. */
 export function markerAt(object: string, atMs = 0): StoredMarker | null {
   const [, fleet, target, machine, to] = OBJECT.exec(object) ?? [];
   if (fleet === undefined || target === undefined || to === undefined) return null;
@@ -33,7 +35,9 @@ export function markerAt(object: string, atMs = 0): StoredMarker | null {
 
 export const isOfWholeFleet = ({ from }: RestoreMarker): boolean => from !== fleetOf(from);
 
-/** `sources` are all the folders that a machine's disk has had. */
+/**
+ * Whether a marker says that a service has left this machine. `sources` are all the bucket folders that it has used.
+ */
 export const appliesTo = ({ from, to }: RestoreMarker, sources: readonly string[]): boolean =>
   !sources.includes(to) && sources.some((source) => from === source || from === fleetOf(source));
 
@@ -85,7 +89,10 @@ export function chooseServiceSource(
   return chooseSource(theirs, null);
 }
 
-/** `stored` is newest first. An app without a state has only the backups of its servers, or none. */
+/**
+ * The fleets that have backups of a service. `stored` is newest first. An app without a state has only the backups of
+ * its servers, or none.
+ */
 function fleetsWith(stored: readonly StoredBackup[], markers: readonly RestoreMarker[], service: string): string[] {
   const own = stored.filter(({ subject }) => subject === service);
   const ofServers = stored.filter(({ subject }) => subject.startsWith(`${service}-`));

@@ -5,11 +5,15 @@ import { backupOfServer, snapshotTaker, storesIn } from '../../core/fleet/apps.t
 import { isOfFleet, madeAt } from './layout.ts';
 import { isCovered } from './settings.ts';
 
-/** `backups` are newest first. A database server has none, because its data is in those of its apps. */
+/**
+ * Chooses the backup that a restore would use. `backups` are newest first. A database server has none, because its data
+ * is in those of its apps.
+ */
 export function backupToRestore(fleet: Fleet, target: string, backups: readonly StoredBackup[]): StoredBackup | null {
   const isStore = backupOfServer(fleet.bindings.get(target)?.binding) === 'store' && storesIn(fleet, target).length > 0;
   const own = isStore ? [] : backups.filter(({ subject }) => subject === target);
-  // A queue that is newer than its app's data lacks the jobs whose results that data lacks too.
+  // Prefer a queue's backup that is not newer than its app's. A newer one lacks jobs that have run since, and the app's
+  // older data lacks their results.
   const app = snapshotTaker(fleet, target)?.target;
   const ofApp = backups.find(({ subject }) => subject === app);
   return own.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? own.at(-1) ?? null;
@@ -28,8 +32,9 @@ function holdersOf(fleet: Fleet, target: string): string[] {
 const everything = (reason: string): PossibleLoss => ({ kind: 'everything', since: null, reason });
 
 /**
- * `uploaded` is absent if the bucket has never answered. A backup's time is when its copy began, so it holds every
- * earlier write. Returns `undefined` for a service without data, a preview, and a service that its region copies.
+ * Says which writes would be lost with the machine. `uploaded` is absent if the bucket has never answered. A backup's
+ * time is when its copy began, so it holds every earlier write. Returns `undefined` for a service without data, a
+ * preview, and a service that its region copies.
  */
 export function possibleLoss(
   fleet: Fleet,

@@ -32,7 +32,7 @@ export async function observeDatabases(
   const databases: Observed[] = [];
   for (const service of projectOf(plan.launch)?.services ?? []) {
     const { name } = service;
-    // A fork's image also matches its original, which comes earlier in the table.
+    // Take the last match, because a fork's image also matches the original database, which comes earlier in the table.
     const kind = DATABASE_KINDS.findLast((one) => runsServer(service, one));
     if (kind === undefined || service.isOneOff) continue;
     const found = await containers.database(target, { service: name, kind }, signal);

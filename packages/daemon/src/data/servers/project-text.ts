@@ -11,10 +11,12 @@ import { tableText, tomlOf, withSetting } from '@idunn/config/toml';
 import { partNamed } from '@idunn/init';
 import { type Outcome, ok, refusal, refused, SERVERS } from '@idunn/kernel';
 
-/** Outside a project, MariaDB has the version of the machine's package. */
+/** The default version of MariaDB in a project. Outside a project, the machine's package decides the version. */
 const MARIADB_VERSION = '11';
 
-/** What a second run leaves out stays as it is. */
+/**
+ * The server container that a request asks for. If it exists already, settings that the request omits stay as they are.
+ */
 export function wantedContainer({ compose }: Binding, { kind, version, variables }: AddServerRequest): ProjectServer {
   const known = compose?.servers?.find((one) => one.kind === kind);
   const names = known === undefined && variables.length === 0 ? [SERVERS[kind].urlVariable] : variables;
@@ -48,7 +50,7 @@ export function bindingWithServer(
   let text = taken.reduce((sum, name) => withSetting(sum, 'environment', name, null), document.text);
   text = withSetting(text, 'compose', 'dockerfile', tomlOf(dockerfile));
   text = withSetting(text, 'compose', 'servers', tomlOf(servers));
-  // Only a project of one container needs no line for its website.
+  // The project now has more than one container, so the binding must say which is the website.
   if (route !== undefined && compose?.website === undefined) text = withSetting(text, 'compose', 'website', '"app"');
   if (Object.hasOwn(environment, password)) return ok(text);
   text = withSetting(text, 'environment', password, tomlOf({ secret: password }));

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import { messageOf } from '@idunn/kernel';
 import { isThere, openDatabase, pinDirectory } from '@idunn/kernel/state-files';
 
-/** The daemon waits for the app's lock, so not for long. */
+/** How long to wait for the app's lock on the database. This is short, because the wait blocks the daemon. */
 const BUSY_MS = 200;
 /** Tables that SQLite, Idunn or a framework's migrations fill in a database that nobody has used. */
 const BOOKKEEPING = new RegExp(

@@ -1,4 +1,5 @@
-// How far a new service has come, and what keeps it from going live. All of it is read, so the page keeps nothing.
+// How far a new service has come, and what keeps it from going live. Each request reads this anew, so the page stores
+// no progress.
 import { outputIn } from '@idunn/client/words';
 import { type BindingDocument, isFromGit } from '@idunn/config';
 import { missingVariablesIn } from '@idunn/init';
@@ -12,7 +13,7 @@ export type FirstDeps = NonNullable<ApiParts['drafting']> & { readonly parts: Ap
 
 type Progress = ApiReply<'getFirstDeployment'>;
 
-/** The app was built, so a trial gets further than the deployment's own log. */
+/** The failure codes that mean the app was built. After these, a trial can tell more than the deployment's log. */
 const OF_A_START = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
 
 async function readStage({ context, parts }: FirstDeps, target: string) {
@@ -76,7 +77,7 @@ export async function readProgress(deps: FirstDeps, target: string): Promise<Out
     return ok({ ...standing, asked, trial: isNeeded ? 'needed' : isUseful ? 'useful' : null });
   }
   const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
-  // A deployment reports a file that Compose cannot read.
+  // If Compose cannot read the file, say nothing here: the deployment reports that.
   if (!survey.ok) return ok({ ...standing, asked });
   const {
     commit,

@@ -7,7 +7,10 @@ import { machineReach } from '../../access/page/machine-reach.ts';
 
 type Correctable = FirstDeploymentAnswer['settings'];
 
-/** The page cannot change a committed recipe, or choose what an app that reaches the machine shows to visitors. */
+/**
+ * The settings that the page may correct. The page cannot change a committed recipe, or choose what an app that reaches
+ * the machine shows to visitors.
+ */
 export function correctableIn(binding: Binding): Correctable {
   const { compose, source, route } = binding;
   if (route === undefined || machineReach({ binding }).length > 0) return {};
@@ -22,7 +25,7 @@ export function correctableIn(binding: Binding): Correctable {
   };
 }
 
-/** The binding's text with those of the settings that it has, and that differ. */
+/** Writes the wanted settings into the binding's text, where they are correctable and differ. */
 export function withCorrected({ binding, document }: BindingDocument, wanted: Correctable): string {
   const now = correctableIn(binding);
   let { text } = document;
@@ -36,7 +39,7 @@ export function withCorrected({ binding, document }: BindingDocument, wanted: Co
   return text;
 }
 
-/** A list of statuses was meant for the old path. */
+/** Sets a recipe's health path. It drops the list of statuses, which was meant for the old path. */
 const withHealthPath = (recipe: string, path: string): string =>
   Object.entries({ kind: '"http"', path: quoted(path), status: null }).reduce(
     (text, [key, value]) => withSetting(text, 'health', key, value),

@@ -1,4 +1,5 @@
-// The trial of a first `idunn up`, for the page. The recipe is the service's own: a session sends none.
+// Runs the trial of a first `idunn up` for the page. It uses the service's own recipe, because the page may not send
+// one.
 import type { Requester } from '@idunn/authority';
 import type { FirstTrial } from '@idunn/client';
 import { type BindingDocument, isFromGit } from '@idunn/config';
@@ -18,7 +19,10 @@ import { readCommit } from '../../apps/new-service/repository.ts';
 import { lockedRefusal, whyReadAtLaunch } from '../../apps/variables/locks.ts';
 import { type FirstDeps, readCorrectable } from './progress.ts';
 
-/** What the last trial of each service found. A correction names it by its id, and so brings no edits of its own. */
+/**
+ * What the last trial of each service found. A request to correct names a trial by its id, and so cannot bring edits of
+ * its own.
+ */
 export type FirstTrials = Map<string, KeptTrial>;
 
 export interface KeptTrial {
@@ -43,7 +47,7 @@ export async function tryFirst(deps: FirstDeps, trials: FirstTrials, request: Re
   const read = await readSources(deps, bound.value);
   if (!read.ok) return read;
   const [{ commit, committed }, { source }] = [read.value, bound.value.binding];
-  // A trial makes up what the binding does not grant. A plan proves that the recipe asks for nothing of that kind.
+  // A trial invents values for what the binding does not grant. So plan first, to prove that nothing is missing.
   const planned = await parts.plan(target, commit, signal);
   if (!planned.ok) return planned;
   const recipe = committed ?? source.fallback?.recipe ?? '';
@@ -107,7 +111,8 @@ function starter({ parts, signal }: FirstDeps, { target, by, progress }: Request
   return async (request, trying) => {
     if (signal.aborted)
       return { ok: false, refusal: { code: 'interrupted', reason: 'The trial was stopped.', remedy: '' } };
-    // The app's output suggests these names, and Idunn's wrappers read some variables before they drop their rights.
+    // Check the variables' names, because they come from the app's output. Idunn's wrappers read some variables before
+    // they drop their privileges.
     const locked = lockedRefusal(
       Object.entries(request.variables ?? {}).map(([name, value]) => [
         name,

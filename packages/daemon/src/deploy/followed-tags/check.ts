@@ -1,3 +1,5 @@
+// Checks whether the image tags of a Compose project point to newer images, and submits the update.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from '@idunn/authority';
 import { type Clock, type Digest, type Ids, type Outcome, ok, risingId } from '@idunn/kernel';

@@ -6,7 +6,9 @@ import type { TagsRecord } from './record.ts';
 
 /** Timers are monotonic, so the wall clock is read again after this time. */
 const LOOK_AGAIN_MS = 60_000;
-/** The operator chose a quiet hour. A check that could not begin this soon after it waits for the next day. */
+/**
+ * The operator chose a quiet hour. If a check cannot begin within this time of that hour, it waits for the next day.
+ */
 export const WINDOW_MS = 2 * 3_600_000;
 
 export type FollowedTagsStatus = DeepReadonly<NonNullable<TargetStatus['followedTags']>>;
@@ -82,7 +84,9 @@ export class TagFollower {
     if (!checked.ok) deps.onFailure(target, checked.refusal);
   }
 
-  /** An update that is stuck must not keep the other projects from theirs. */
+  /**
+   * Whether an update is running. Only a recent one counts, so that a stuck update does not block the other projects.
+   */
   async #isUpdating(nowMs: number): Promise<boolean> {
     for (const { check, update } of this.#records.values()) {
       const isRecent = check !== null && nowMs - check.atMs < WINDOW_MS / 4;

@@ -1,3 +1,5 @@
+// The stored record of a project that follows its image tags: the last check and the last update.
+
 import type { RecordKey, RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 
@@ -16,9 +18,15 @@ export const tagsSchema = z.strictObject({
       transaction: z.string().nullable(),
     })
     .nullable(),
-  /** For each tag, the last image that is known to have been live. Whoever left it does not want it back. */
+  /**
+   * For each tag, the last image that is known to have been live. If an operator has moved away from that image, no
+   * update brings it back.
+   */
   served: z.record(z.string(), z.string()).exactOptional(),
-  /** The tags that the last check held back for that reason, and the incarnation that was live then. */
+  /**
+   * The tags that the last check held back because an operator had left their image, and the incarnation that was live
+   * then.
+   */
   left: z.strictObject({ incarnation: z.string(), tags: z.array(z.string()) }).exactOptional(),
 });
 export type TagsRecord = z.infer<typeof tagsSchema>;
@@ -31,5 +39,5 @@ export const TAGS_KIND: RecordKind = {
 
 export const keyOfTags = (target: string): RecordKey => ({ space: TAGS_KIND.space, kind: TAGS_KIND.kind, id: target });
 
-/** Who asks for an update, in the history. */
+/** The actor that the history names for an automatic update. */
 export const TAGS_ACTOR = 'follow-tags';

@@ -20,7 +20,7 @@ export interface FollowedTags extends Pick<TagFollower, 'statusOf' | 'stop'> {
   hear(event: EngineEvent): void;
 }
 
-/** `api` is asked at each use, because the API shows the follower's status. */
+/** Sets up the daily check of image tags. `api` is a function, because the API in turn needs the follower's status. */
 export async function followTags(
   context: DaemonContext,
   drivers: Drivers,
@@ -72,7 +72,7 @@ export async function followTags(
 }
 
 async function idleProject({ store }: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
-  // An update would wait for the end of a freeze, and then run at an hour that nobody chose.
+  // A frozen project counts as busy. Its update would wait for the freeze, and then run at an hour that nobody chose.
   if ((await api.engine.target(target))?.freezes.length !== 0) return null;
   const held = await store.get(keyOf('target', target));
   if (held === null) return null;

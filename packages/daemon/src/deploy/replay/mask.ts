@@ -1,5 +1,5 @@
-// A visitor's path may hold a token, and messages reach the history, the log and chats. A short token can look like a
-// word, so every segment is hidden unless there is a reason to show it.
+// Hides tokens in request paths. A visitor's path may hold a token, and messages reach the history, the log and chats.
+// A short token can look like a word, so every segment is hidden unless there is a reason to show it.
 import { unescape } from 'node:querystring';
 import { ROUTE_WORDS, SECTIONS } from './route-words.ts';
 
@@ -7,7 +7,7 @@ const MASK = '***';
 const EXTENSION = /\.(?:html?|php|json|xml|txt|csv|pdf|ics|zip|[cm]?js|css|png|jpe?g|gif|svg|webp|ico|woff2?)$/;
 /** An API's version, or a language. */
 const PREFIX = /^(?:v\d{1,2}|(?:de|en|es|fr|it|ja|nl|pl|pt|ru|sv|zh)(?:-[A-Za-z]{2})?)$/;
-/** Too short to keep anything secret. `…` and `*` are the watch's placeholders. */
+/** Matches a segment that is too short to keep anything secret. `…` and `*` are the watch's placeholders. */
 const TRIVIAL = /^(?:\d{0,3}|[a-z…*])$/;
 /** The name of a route, as in `/dl/…` or `/otp/…`. */
 const ABBREVIATION = /^[a-z]{2,3}$/;
@@ -17,7 +17,7 @@ const CODA = '(?:[cgs]ht?|ck|ff|[cfpsx]t|th|[lnr](?:ch|th|[cdgkt])|l[flmp]|m[bp]
 const PRONOUNCEABLE = new RegExp(`^(?=.{1,16}$)(?:${ONSET}[aeiouy]{1,3}(?![aeiouy])${CODA})+$`);
 const QUERY_VALUE = /([?&][\w.%[\]-]{1,64}=)[^\s&"'<>]+/g;
 const ADDRESS = /[\w.+-]{1,64}(?:@|%40)(?:[a-z\d-]{1,63}\.)+[a-z]{2,}/gi;
-/** A shorter piece of a token also occurs in other text by chance. */
+/** The shortest piece of a token that is masked. A shorter piece also occurs in other text by chance. */
 const LEAST_PIECE = 4;
 
 const isKnown = (word: string): boolean => ROUTE_WORDS.has(word.toLowerCase()) || SECTIONS.has(word.toLowerCase());
@@ -72,7 +72,7 @@ export function outputMask(paths: readonly string[], otherPaths: readonly string
   };
 }
 
-/** An app may print a token decoded, encoded once more, or taken apart. */
+/** The forms in which a token may appear. An app may print a token decoded, encoded once more, or taken apart. */
 function spellingsOf(token: string): readonly string[] {
   const decoded = unescape(token);
   const pieces = decoded.split(/[^\p{L}\d]/u).filter((piece) => piece.length >= LEAST_PIECE && !isWord(piece));

@@ -1,3 +1,5 @@
+// Writes the advice that a person gets when a deployment has raised the error rate: how to get back to a good version.
+
 import { rollingBack, rollingBackWithData } from '@idunn/authority';
 import { codeVersionOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
@@ -64,7 +66,7 @@ function commandToStart(watch: Watch, good: ServedVersion, way: WayBack): Outcom
   return helpsToBuild ? ok(deploying(watch, way)) : refused(refusal);
 }
 
-/** The same code and variables have worked before, so the data or a secret has changed. */
+/** Advice for a version whose code and variables have worked before. The data or a secret must have changed. */
 function adviceForSameVersion(watch: Watch, good: ServedVersion, way: WayBack): Advice {
   const ranOtherCode = watch.versions.some(
     (one) => one.sinceMs > good.sinceMs && codeVersionOf(one) !== codeVersionOf(good),
@@ -75,7 +77,7 @@ function adviceForSameVersion(watch: Watch, good: ServedVersion, way: WayBack): 
   };
 }
 
-/** For a good version that no longer works on today's data. */
+/** Advice for the case that the last good version no longer works on today's data. */
 export function adviceWithData(
   watch: Watch,
   good: NamedVersion,

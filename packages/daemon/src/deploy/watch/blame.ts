@@ -1,4 +1,5 @@
-// Decides whether a confirmed rise is the watched version's fault, and takes that back if it proves wrong.
+// Decides whether a confirmed rise in errors is the watched version's fault, and withdraws the blame if it proves
+// wrong.
 import { adviceFor, adviceWithData, readAndFix, versionText } from './advice.ts';
 import type { Rise } from './comparison.ts';
 import { backupBefore, dataChangeOf, needsTrial, PASSED, whyNoRollback } from './obstacles.ts';
@@ -55,7 +56,7 @@ export async function blameVersion(
   return { ...inState(watch, 'rolling-back', says), previous, blame, operationId: world.freshId() };
 }
 
-/** The last good version is live again since `sinceMs`, and fails as the blamed one did. */
+/** Withdraws the blame, because the last good version, live again since `sinceMs`, fails in the same way. */
 export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Watch {
   const { lastGood, data, backup } = blame;
   const blamed = { ...watch, shown: { ...watch.shown, revision: blame.revision } };

@@ -12,11 +12,13 @@ import {
   pageOf,
 } from './pages.ts';
 
-/** Fewer requests before the switch, or after it, prove nothing. */
+/** The fewest requests needed before and after the switch of versions. Fewer prove nothing. */
 const LEAST = { before: 5, after: 10 } as const;
-/** How far the share of errors must rise. Many pages are compared, so chance favours one of them sooner. */
+/**
+ * How far the share of errors must rise. The bar is higher for a page, because one of many pages may rise by chance.
+ */
 const RISE = { service: 0.05, page: 0.25 } as const;
-/** Another version fails alike if it shows this part of a rise, with this many errors. */
+/** Another version counts as failing alike if it reaches this fraction of the rise, with at least this many errors. */
 const ALIKE = { part: 0.6, errors: 5 } as const;
 const LIMITS = { groups: 2_000, clients: 64, reported: 20 } as const;
 const SERVICE = '';
@@ -53,7 +55,7 @@ export class ErrorComparison {
   #after = new Map<string, Count>();
   /** The counts before the last reset. They are reported, but not judged. */
   #earlier = new Map<string, Count>();
-  /** More visits to a page that already failed are not the new version's fault. */
+  /** The pages that already failed before. More visits to them are not the new version's fault. */
   readonly #broken: Set<string>;
 
   /** `excused` lists further pages that an older version is known to fail. */

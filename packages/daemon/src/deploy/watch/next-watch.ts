@@ -1,3 +1,5 @@
+// Works out which versions a service has served, and creates the watch for its latest deployment.
+
 import { type Admission, admissionsOf, type TargetRecord } from '@idunn/authority';
 import { codeVersionOf, differsOnlyInDomains } from '@idunn/config';
 import { readPlans, readRecord } from '../../core/records.ts';
@@ -6,7 +8,7 @@ import { withNextVersion } from './versions.ts';
 
 type Store = Parameters<typeof readPlans>[0];
 
-/** A rollback keeps the domains and the password, so a change of only these is no new version. */
+/** Whether a deployment changed only domains or the password. A rollback keeps those, so this is not a new version. */
 const isOfDomains = async (store: Store, admission: Admission, before: Admission | undefined): Promise<boolean> =>
   before !== undefined && differsOnlyInDomains(...Object.values(await readPlans(store, [admission, before])));
 

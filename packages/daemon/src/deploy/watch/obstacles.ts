@@ -1,3 +1,5 @@
+// Decides what stands in the way of an automatic rollback, such as another cause of the errors or a migration. Pure.
+
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 import type { Blame } from './record.ts';
@@ -42,7 +44,7 @@ export interface DataStep {
       readonly containers?: object;
     };
   };
-  /** A later restore may have undone it. */
+  /** Set if a restore came after this deployment, and may have undone its migration. */
   readonly isBeforeRestore?: boolean;
 }
 
@@ -52,7 +54,7 @@ export interface WayBack {
   readonly isAllowed: boolean;
   readonly isFrozen: boolean;
   readonly hasState: boolean;
-  /** Both have the same code and variables, as after a change of a secret's value. */
+  /** Whether both versions have the same code and variables, as after a change of a secret's value. */
   readonly isSameVersion: boolean;
   /** A restore has taken away the good version's migrations, and only a deployment runs them again. */
   readonly lacksMigrations: boolean;
@@ -73,7 +75,10 @@ export type OldVersionTrial =
 
 export const PASSED: OldVersionTrial = { kind: 'passed' };
 
-/** Only a compared schema is known to be unchanged. Without a migration step, an app may migrate at its start. */
+/**
+ * What has happened to the data since the last good version. Only a compared schema is known to be unchanged. Without a
+ * migration step, an app may migrate at its start.
+ */
 export function dataChangeOf({ hasState, deployed }: WayBack): Blame['data'] {
   if (!hasState) return 'none';
   const changes = deployed.map(({ migration, isBeforeRestore }): Blame['data'] => {

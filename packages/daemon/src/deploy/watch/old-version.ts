@@ -7,7 +7,7 @@ import { isSuspect, lacksNetwork } from '../replay/verdict.ts';
 import { type OldVersionTrial, PASSED } from './obstacles.ts';
 import type { LoggedRequest } from './pages.ts';
 
-/** The old version is the candidate. */
+/** What a replay needs to run the old version. In `builds`, the old version takes the place of the candidate. */
 export interface OldVersion {
   readonly deps: ReplayDeps;
   readonly builds: ReplayedBuilds;

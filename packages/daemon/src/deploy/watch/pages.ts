@@ -1,18 +1,20 @@
+// Groups logged requests by page, and counts the errors of each page. Pure.
+
 import type { AccessRecord } from '@idunn/drivers';
 import { shapeOfPath } from '../replay/sample.ts';
 
 export type LoggedRequest = Extract<AccessRecord, { readonly path: string }>;
 
-/** `bad` of `of` requests failed. */
+/** A count of requests: `of` is the total, and `bad` is how many of them failed. */
 export interface ErrorCount {
   readonly bad: number;
   readonly of: number;
 }
 
-/** By page, such as `GET /orders/*`. */
+/** The error counts by page. A key looks like `GET /orders/*`. */
 export type PageCounts = ReadonlyMap<string, ErrorCount>;
 
-/** Fewer requests say nothing about a page. */
+/** The fewest requests from which a page is judged. */
 export const LEAST_OF_PAGE = 3;
 /** The log's status for a client that left. After this wait the page counts as hung. */
 const LEFT = { status: 499, afterMs: 10_000 } as const;
@@ -22,7 +24,7 @@ export const pageOf = ({ method, path }: LoggedRequest): string => `${method} ${
 export const isBad = ({ status, durationMs }: LoggedRequest): boolean =>
   status >= 500 || (status === LEFT.status && durationMs >= LEFT.afterMs);
 
-/** As in a rollout, a 4xx says nothing about the build. */
+/** Whether a request counts in the comparison. As in a rollout, a 4xx says nothing about the build. */
 export const isJudged = (request: LoggedRequest): boolean => request.status < 400 || isBad(request);
 
 export const errorShare = ({ bad, of }: ErrorCount): number => (of === 0 ? 0 : bad / of);

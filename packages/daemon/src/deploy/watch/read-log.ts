@@ -12,7 +12,8 @@ export interface FollowedLog extends JudgedVersions {
 }
 
 /**
- * Reads the requests of the earlier versions, and goes on counting those from `switchMs`. A text says why it cannot.
+ * Reads the requests of the earlier versions, and goes on counting those from `switchMs`. If no comparison is possible,
+ * returns the reason as a string.
  */
 export async function readLog(
   world: Pick<Watched, 'accessLog'>,

@@ -1,3 +1,5 @@
+// The stored records of a watch, which compares a new version's errors with those of the versions before it.
+
 import type { RecordKey, RecordKind } from '@idunn/kernel';
 import { deploymentWatch } from '@idunn/schemas';
 import { z } from 'zod';
@@ -28,11 +30,11 @@ const servedVersionSchema = z.strictObject({
   /** Only for a Compose project. */
   imagesMark: z.string().exactOptional(),
   transaction: z.string(),
-  /** From when until when it alone answered. The live version has no end. */
+  /** The period in which only this version answered requests. The live version has no `untilMs`. */
   sinceMs: z.number(),
   untilMs: z.number().exactOptional(),
   verdict: z.enum(['good', 'bad', 'unproven']),
-  /** A rollback went from it, or past it. */
+  /** Set if a rollback left this version, or skipped it. */
   isLeft: z.literal(true).exactOptional(),
   /** The pages that the version before it fails too. */
   excused: z.array(z.string()).readonly().exactOptional(),
@@ -83,7 +85,10 @@ const findingsRecordSchema = z.strictObject({
   transaction: z.string(),
   findings: findingsSchema,
 });
-/** Earlier releases of Idunn refuse new fields in a `WatchRecord`. This record also outlasts the watch. */
+/**
+ * What a watch has found. This is a separate record, because earlier releases of Idunn refuse new fields in a
+ * `WatchRecord`. It also outlasts the watch.
+ */
 export type FindingsRecord = z.infer<typeof findingsRecordSchema>;
 
 /** Both records of a watch as one value. */

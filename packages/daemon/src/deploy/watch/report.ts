@@ -23,9 +23,12 @@ export function causeOf({ shown }: Watch): readonly [IncidentCode, string] | nul
   return code ? [code, `After the deployment of commit ${shown.revision.slice(0, 12)}, ${shown.because}`] : null;
 }
 
-/** The command comes last and has no full stop, so that it can be pasted. */
+/**
+ * The remedy for an incident that the watch explains. Its command comes last and has no full stop, so that it can be
+ * pasted.
+ */
 export function remedyOf({ shown, advice }: Watch, code: string): string | undefined {
-  // If one of these opened first, it stands for the watch's own incident.
+  // If `many-errors` or `unhealthy` opened first, that incident takes the place of the watch's own.
   const standsIn = (code === 'many-errors' || code === 'unhealthy') && shown.state === 'errors';
   const isOwn = code === INCIDENTS[shown.state] || standsIn;
   if (!isOwn || advice === null) return undefined;

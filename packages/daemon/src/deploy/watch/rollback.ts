@@ -1,3 +1,5 @@
+// Carries out an automatic rollback, and then checks whether it has ended the errors.
+
 import { pause } from '@idunn/kernel';
 import { adviceWithData, readAndFix, versionText } from './advice.ts';
 import { afterSameErrors } from './blame.ts';

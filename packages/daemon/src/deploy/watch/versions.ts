@@ -16,13 +16,13 @@ import type { ServedVersion } from './record.ts';
 const LIMITS = { versions: 32, storedPages: 200 } as const;
 /** A version that was live for this long without an incident sets what is normal, whatever its errors. */
 const ACCEPTED_MS = 86_400_000;
-/** A page that ends with this many good responses had an outage, and no fault of its version. */
+/** If a page's last responses were good this many times, its errors were an outage and not the version's fault. */
 const RECOVERED_REQUESTS = 10;
 
 /** The versions before the live one, with what the access log adds about them. */
 export interface JudgedVersions {
   readonly earlier: readonly ServedVersion[];
-  /** By the version's transaction. */
+  /** The error counts of each version, by the id of its transaction. */
   readonly counts: ReadonlyMap<string, PageCounts>;
   /** What a new version is compared with. */
   readonly normal: PageCounts;
@@ -83,7 +83,7 @@ function verdictOf(
     for (const request of last.some(isBad) ? ofPage : ofPage.filter((one) => !isBad(one))) comparison.add(request);
   }
   const found = comparison.judge();
-  // One client counts only on a page that worked before. Elsewhere it may be a scanner.
+  // Errors from a single client count only on a page that worked before. Elsewhere that client may be a scanner.
   const hadRise = found.kind === 'rise' && (!found.isOneClient || normal.has(found.group));
   if (hadRise && liveMs(version) < ACCEPTED_MS) return 'bad';
   return new ErrorComparison(countPages(requests)).whyNoBasis === null ? 'good' : 'unproven';

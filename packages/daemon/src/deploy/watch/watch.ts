@@ -1,3 +1,5 @@
+// Follows the access log after a deployment, and acts if the new version raises the error rate.
+
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '@idunn/kernel';
 import { afterSameErrors, blameVersion, pagesToExcuse } from './blame.ts';
@@ -10,9 +12,11 @@ import { CONFIRM_MS, inState, LOOK_MS, type Watched, withOwnVersion } from './wa
 
 /** Until there are this many errors, other clients may simply not have come yet. */
 const ONE_CLIENT_ERRORS = 10;
-/** After a longer time without a daemon, errors are no longer the deployment's to answer for. */
+/** If the daemon was away for longer than this, new errors are no longer blamed on the deployment. */
 const LATE_MS = 60_000;
-/** Each question to the old version starts it on a copy, and a crawler may never run out of pages. */
+/**
+ * The limit on excused pages. Each check starts the old version on a copy, and a crawler may never run out of pages.
+ */
 const EXCUSED_LIMIT = 100;
 
 /** Takes a watch from its recorded state to its end. After a crash, the next daemon calls this with the same record. */

@@ -9,14 +9,16 @@ export const LOOK_MS = 1_000;
 /** A rise counts only if later requests show it again, and no sooner than this. That leaves out a short burst. */
 export const CONFIRM_MS = 3_000;
 
-/** One deployment, and the world around it. */
+/** Everything that the watch of one deployment can read and do. */
 export interface Watched {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
   accessLog(sinceMs: number, signal: AbortSignal): Promise<Outcome<AccessBatches>>;
   circumstances(): Promise<Circumstances>;
   wayBack(good: ServedVersion, signal: AbortSignal): Promise<WayBack>;
-  /** Tries each version once, and then answers the same. It must also answer the `broken` requests. */
+  /**
+   * Tries the old version on a copy, where it must also answer the `broken` requests. The result is cached by version.
+   */
   tryOldVersion(good: ServedVersion, broken: readonly LoggedRequest[], signal: AbortSignal): Promise<OldVersionTrial>;
   /** Sends the requests to the old version on a copy. Returns those that it is proven to fail too. */
   askOldVersion(
@@ -24,7 +26,7 @@ export interface Watched {
     requests: readonly LoggedRequest[],
     signal: AbortSignal,
   ): Promise<readonly LoggedRequest[]>;
-  /** After a rollback: how to keep the variables back that it has undone. `null` if there are none. */
+  /** Advice on how to keep the old values of the variables that a rollback has undone. `null` if there are none. */
   variableAdvice(): Promise<Advice | null>;
   /** Submits the command only while this deployment serves and no other command waits; otherwise `later`. */
   submit(command: Command): Promise<Outcome<{ readonly transaction: string }> | 'later'>;

@@ -38,11 +38,14 @@ export function wayBackReader(
 ): Watched['wayBack'] {
   let checked: { readonly key: string; readonly refusal: Refusal | null } | undefined;
 
-  /** The check reads all files of the release, so it is repeated only after a change of the binding. */
+  /**
+   * Why a rollback would be refused. The check reads all files of the release, so it is cached until the binding
+   * changes.
+   */
   async function refusalOf(release: string, bindingText: string, signal: AbortSignal): Promise<Refusal | null> {
     const key = `${release} ${bindingText}`;
     if (checked?.key === key) return checked.refusal;
-    // The rollback itself waits for a silent machine, and for data that it cannot read.
+    // A silent machine or unreadable data is not an obstacle, because the rollback itself waits for those.
     const planned = await api.rollbackPlan(target, release, signal).catch(() => null);
     const refusal = planned?.ok === false && planned.refusal.code !== 'lease-row-unreadable' ? planned.refusal : null;
     checked = { key, refusal };

@@ -9,7 +9,7 @@ import { nameOfHost } from './host-name.ts';
 import { ensureListener, urlsToTry } from './own-listener.ts';
 import { storeSshAddress } from './ssh-address.ts';
 
-/** An agent that has joined keeps its name, even if its server has got another. */
+/** Chooses the machine's name. An agent that has already joined keeps its name, even if its host name has changed. */
 function chooseName({ machines }: DaemonContext, request: ConnectMachineRequest): Outcome<string> {
   const members = machines.entries().filter(({ removed, publicKey }) => removed === null && publicKey !== null);
   const own = machines.entries().find(({ publicKey, removed }) => publicKey === request.publicKey && removed === null);

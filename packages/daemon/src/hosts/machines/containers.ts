@@ -5,7 +5,7 @@ import type { DaemonContext } from '../../core/context.ts';
 import type { Hosts } from './hosts.ts';
 import { asRefused, notAttached } from './refusals.ts';
 
-/** Pings take longer to find that a link is cut, and a status must not wait for them. */
+/** How long a status waits for an agent. The pings would take longer to notice that the connection is cut. */
 const ROUND_TRIP_MS = 3_000;
 
 /** The containers of every Compose project, each read on its own machine. */

@@ -1,10 +1,11 @@
-// A binding names a machine's own language by its path, and another machine may have another version there.
+// Compares the language versions of two machines. A binding names a machine's own language by its path, and another
+// machine may have another version there.
 
 import type { ServiceNeeds } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { HostPort } from '@idunn/release';
 
-/** Python and Ruby break programs between minor versions too. */
+/** The part of a version that must match: the major version, and for Python and Ruby the minor version too. */
 const seriesOf = (path: string, version: string): string =>
   version.split('.', /(?:python|ruby)[\d.]*$/.test(path) ? 2 : 1).join('.');
 

@@ -15,7 +15,7 @@ import { changeFleetFile } from '../region/fleet-file.ts';
 import { urlOf } from './listener.ts';
 
 const FIRST_PORT = 7443;
-/** It holds the certificate and its key, so that no crash leaves one without the other. */
+/** One file holds the certificate and its key, so that no crash leaves one without the other. */
 const PEM_FILE = 'agent-listener.pem';
 const LINK_LOCAL = /^(?:fe80:|169\.254\.)/i;
 const ANY_HOST = /^[0.:]+$/;
@@ -29,7 +29,10 @@ export type DaemonAddresses = Pick<ConnectMachineRequest, 'address' | 'reachedAt
 const bracketed = (host: string): string => (isIPv6(host) ? `[${host}]` : host);
 const isGenerated = ({ cert_file: file = '' }: MachinesSettings): boolean => basename(file) === PEM_FILE;
 
-/** The likeliest first. Behind NAT no interface has the public address, but the laptop's ssh knows it. */
+/**
+ * The hosts at which an agent may reach the daemon, the likeliest first. Behind NAT no interface has the public
+ * address, but the laptop's ssh knows it.
+ */
 function hostsOf({ address, reachedAt, own }: DaemonAddresses): readonly string[] {
   if (address !== undefined) return [address.host];
   const all = new Set([...(reachedAt === undefined ? [] : [reachedAt]), ...own]);
@@ -60,7 +63,9 @@ export function urlsToTry(settings: MachinesSettings, addresses: DaemonAddresses
   return [...new Set([written, ...(isEverywhere ? hostsOf(addresses).map(at) : [])])];
 }
 
-/** An address that no interface has may be forwarded to any of them. */
+/**
+ * Whether the listener serves the requested address. An address that no interface has may be forwarded to any of them.
+ */
 function listensAt({ listen }: MachinesSettings, { address, own }: DaemonAddresses): boolean {
   const { host, port } = addressOf(listen);
   if (address === undefined) return true;
@@ -70,8 +75,8 @@ function listensAt({ listen }: MachinesSettings, { address, own }: DaemonAddress
 }
 
 /**
- * Keeps a table that the operator wrote. Its own table follows `--address` until an agent has joined. It replaces a
- * certificate that is lost, as on a restored server.
+ * Makes sure that fleet.toml has a `[machines]` table. A table that the operator wrote stays. A generated one follows
+ * `--address` until an agent has joined. A lost certificate is replaced, as on a restored server.
  */
 export async function ensureListener(
   { fleet, directories, machines }: Pick<DaemonContext, 'fleet' | 'directories' | 'machines'>,

@@ -11,7 +11,10 @@ import { whyOtherLanguage } from './languages.ts';
 import { asRefused, notAttached } from './refusals.ts';
 import { sshAddressOf } from './ssh-address.ts';
 
-/** What the everyday commands use. A service that is new on a machine asks for these too, so that none asks later. */
+/**
+ * The features that everyday commands use. A service that is new on a machine asks for all of them at once, so that no
+ * later command has to ask.
+ */
 const EVERYDAY: readonly Feature[] = [
   'route',
   'acme',
@@ -48,7 +51,9 @@ async function needsOn(
   return { ...needs, features: [...needs.features, ...featuresOfPlan(last), ...data] };
 }
 
-/** A root that has served must not come back empty (I15). */
+/**
+ * Creates a service's data directory on an agent, unless it has served there: lost data must not come back empty (I15).
+ */
 async function createRoot(context: DaemonContext, machine: string, setup: AgentSetup, target: string) {
   const { state, compose } = context.fleet.last.fleet.bindings.get(target)?.binding ?? {};
   const last = (await servedLast(context.store, target))?.plan;

@@ -13,7 +13,7 @@ export function machineSetupRoutes(server: FastifyInstance, parts: ApiParts): vo
     if (drafting === undefined || machines === undefined) return missing;
     const { connectMachine } = await import('./connect.ts');
     const own = await drafting.drivers.hosts.local.certificates.addresses();
-    // Two first machines at once would each make a certificate.
+    // Connect one machine at a time. Otherwise the first two could each create the listener's certificate.
     return turns.take('connect', async () => connectMachine(drafting.context, { ...machines, own }, body, await by()));
   });
   serve('prepareMachines', {}, async ({ body }) =>

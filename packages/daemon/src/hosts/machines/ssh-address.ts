@@ -5,7 +5,7 @@ import { type Outcome, ok, parseJsonOrNull, refusal, refused, replaceFile } from
 import { z } from 'zod';
 import type { DaemonContext } from '../../core/context.ts';
 
-/** A file of its own, because released versions refuse a new field in the machine's record. */
+/** The address is stored in a separate file, because released versions refuse a new field in the machine's record. */
 const stored = z.object({ ssh: z.string(), publicKey: z.string() });
 
 type Deps = Pick<DaemonContext, 'directories' | 'machines'>;
@@ -17,7 +17,7 @@ export async function storeSshAddress(deps: Deps, name: string, value: z.infer<t
   return kept.kind === 'failed' ? refused(refusal('files-unusable', kept.because)) : ok(null);
 }
 
-/** `null` if the agent that has this name now was installed by hand. */
+/** Reads a machine's ssh address. Returns `null` if the agent that now has this name was installed by hand. */
 export async function sshAddressOf(deps: Deps, name: string): Promise<string | null> {
   const key = deps.machines.entry(name)?.publicKey ?? null;
   if (key === null) return null;

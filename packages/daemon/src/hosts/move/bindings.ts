@@ -1,3 +1,5 @@
+// Rewrites the bindings of a moving app and its parts, so that they name the new machine.
+
 import { readFile } from 'node:fs/promises';
 import { type BindingDocument, type Fleet, fleetWith, parseBinding, refusedFaults } from '@idunn/config';
 import { withSetting, withTopLevel } from '@idunn/config/toml';
@@ -9,7 +11,10 @@ import type { MoveMember } from './record.ts';
 
 type Edit = Readonly<{ before: BindingDocument; after: BindingDocument }>;
 
-/** `[offsite]` lends its schedule only on the daemon's machine. A server has its own on any machine. */
+/**
+ * The backup schedule that a move must write into the binding. The default from `[offsite]` applies only on the
+ * daemon's machine. A database server has its own schedule on any machine.
+ */
 export function scheduleToKeep(fleet: Fleet, target: string): Pick<MoveMember, 'schedule'> {
   const binding = fleet.bindings.get(target)?.binding;
   const { schedule, keep, isImplied } = scheduledSettings(backupSettings(target, binding), fleet, target);
@@ -31,7 +36,7 @@ async function editsFor(members: readonly MoveMember[], machine: string): Promis
     const before = parseBinding(text, bindingFile);
     if (!before.ok) return before;
     if (before.value.binding.node === machine) continue;
-    // An arrival looks like a first deployment, which would take over the old project's data again.
+    // Remove `take_over`. An arrival looks like a first deployment, and would take over the old project's data again.
     const placed = withSetting(withTopLevel(text, 'node', JSON.stringify(machine)), 'compose', 'take_over', null);
     const after = parseBinding(withSchedule(placed, schedule), bindingFile);
     if (!after.ok) return after;

@@ -28,13 +28,13 @@ export async function backUp({
   const taken = await keeper.takeOnce({ target, kind: 'manual', by }, { takenAt, snapshots }, signal);
   if (!taken.ok) return taken;
   const { file, manifest } = taken.value;
-  // With the other kinds of loss, the backup still has the file's bytes.
+  // Only these two kinds of loss stop a move. With the other kinds, the backup still has the file's bytes.
   const loss = manifest.losses?.find(({ kind }) => kind === 'odd-name' || kind === 'changing');
   if (loss !== undefined) {
     const remedy = 'Rename that file, or end the program that writes it. Then move again.';
     return refused(refusal('backup-failed', `The copy of ${target} is incomplete: ${loss.text}.`, { remedy }));
   }
-  // A server's variables name the server itself, which its backup takes for another database.
+  // Skip a server's warnings. Its variables name the server itself, which the backup mistakes for another database.
   if (memberOf(move, target).isServer) return ok({ file });
   const flaws = manifest.flaws.filter((flaw) => !snapshots.includes(flaw));
   return ok({ file, notes: flaws.map((flaw) => `${target}: ${flaw}.`) });

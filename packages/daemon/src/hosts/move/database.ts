@@ -12,7 +12,7 @@ export async function findsItsDatabase(
 ): Promise<Outcome<boolean>> {
   if (serverOfStore(binding) !== undefined) return ok(!isRecovery);
   const server = serverStoreOf(boundServerState(binding));
-  // A file or a command may name another server on each machine.
+  // A URL that comes from a file or a command may name a different server on each machine.
   if (server === undefined || !('storedFor' in server.secret)) return ok(false);
   const url = await secrets.read(server.secret.storedFor, server.secret.name);
   if (!url.ok) return url;

@@ -33,7 +33,10 @@ const stop = (members: Members, machine: string): MoveStep[] => each('stop', mem
 const send = (members: Members, source: string, machine: string): MoveStep[] =>
   source === machine ? [] : members.map(({ target }) => ({ kind: 'send', target, machine, source }));
 
-/** Data is copied only once its writers are gone. A client's backup has a dump, so its server stops later. */
+/**
+ * The steps that leave a machine. Data is copied only once its writers have stopped. A client's backup includes a
+ * database dump, so the servers stop after their clients.
+ */
 const leave = (members: Members, from: string, to: string): MoveStep[] => [
   ...[clients(members), servers(members)].flatMap((group) => [
     ...stop(group, from),
@@ -42,7 +45,7 @@ const leave = (members: Members, from: string, to: string): MoveStep[] => [
   ...send(withData(members), from, to),
 ];
 
-/** All data is in place before the first client starts. */
+/** The steps that restore and start on a machine. All data is in place before the first client starts. */
 const arrive = (members: Members, restored: Members, machine: string): MoveStep[] =>
   [servers, clients].flatMap((group) => [
     ...each('restore', group(restored), machine),
@@ -121,7 +124,7 @@ export function withResult(move: ServiceMoveRecord, step: MoveStep, result: Move
     );
     return advanced({ ...move, members, notes: [...move.notes, ...notes] });
   }
-  // The app serves by now.
+  // The app already serves, so a failed cleanup is only a note.
   if (step.kind === 'tidy')
     return advanced({ ...move, notes: [...move.notes, `The clean-up failed: ${result.refusal.reason}`] });
   const needsDestination = move.to === step.machine || move.to === step.source;

@@ -9,7 +9,7 @@ export interface ServiceMoveDeps {
   readonly engine: EngineApi;
 }
 
-/** One step at work. */
+/** What the code of one step gets: the move, the step and the daemon's dependencies. */
 export interface MoveWork extends ServiceMoveDeps {
   readonly move: ServiceMoveRecord;
   readonly step: MoveStep;

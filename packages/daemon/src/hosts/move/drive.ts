@@ -3,7 +3,7 @@ import { isUnderWay, type MoveStep, type ServiceMoveRecord } from './record.ts';
 
 export interface MovePorts {
   save(move: ServiceMoveRecord): Promise<ServiceMoveRecord>;
-  /** It must be safe to repeat. It throws if the step's result is unknown. */
+  /** Runs one step, and must be safe to repeat. Throws if the step's result is unknown. */
   perform(move: ServiceMoveRecord, step: MoveStep, operationId: string): Promise<MoveStepResult>;
   newOperationId(): string;
   now(): string;

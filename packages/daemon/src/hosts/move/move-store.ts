@@ -29,9 +29,9 @@ export const stillMoving = (service: string): Outcome<never> =>
 /** The records of moves, and what they mean for planning and for other commands. */
 export class MoveStore {
   readonly records: RecordCache<ServiceMoveRecord>;
-  /** By app. A move begins in the same queue in which commands are accepted, so that each sees the other. */
+  /** One queue for each app. Moves and commands are accepted in the same queue, so that each sees the other. */
   readonly intake = new Turns();
-  /** By app. Each breaks off the work of its move. */
+  /** For each app, the controller that aborts its running move. */
   readonly runs = new Map<string, AbortController>();
   readonly #context: DaemonContext;
 
@@ -49,13 +49,19 @@ export class MoveStore {
     return this.records.all().find((move) => isUnderWay(move) && move.members.some((one) => one.target === target));
   }
 
-  /** A restore on a new machine would plan the newest commit, which may never have gone live. */
+  /**
+   * Pins a moving service to the move's commit. Otherwise a restore on the new machine would plan the newest commit,
+   * which may never have gone live.
+   */
   pinned(order: PlanOrder): PlanOrder {
     const ref = order.ref ?? this.#member(order.target)?.ref;
     return ref ? { ...order, ref } : order;
   }
 
-  /** The engine forgets the old machine's releases, but the next plan must keep their versions of tools and images. */
+  /**
+   * The service's last build. The engine forgets the old machine's releases, but the next plan must keep their versions
+   * of tools and images.
+   */
   async builtLast(target: string): ReturnType<typeof builtLast> {
     const { store } = this.#context;
     const live = this.#member(target)?.live;
@@ -63,7 +69,10 @@ export class MoveStore {
     return live && stored ? { plan: stored.plan, release: live.release } : builtLast(store, target);
   }
 
-  /** A restore that keeps a database does not know its version. A move changes nothing about that. */
+  /**
+   * The data version of a moving service. The move does not change it, but a restore that keeps a database cannot tell
+   * it.
+   */
   async dataVersion(target: string): Promise<ReturnType<typeof backupVersionOf>> {
     const records = this.of(target)?.isRecovery === false && (await readDataRecords(this.#context.store, target));
     return records ? backupVersionOf(records) : {};

@@ -49,7 +49,7 @@ export class ServiceMoves implements MoveParts {
 
   statusOf(target: string): ServiceMove | undefined {
     const move = this.#deps.drivers.moves.of(target);
-    // A refusal may quote the app's log, which not every reader of the status may see.
+    // Leave out the refusal. It may quote the app's log, which not every reader of the status may see.
     return move && { ...moveView(move, this.#progress.get(move.service)), refusal: null };
   }
 
@@ -88,7 +88,8 @@ export class ServiceMoves implements MoveParts {
     while (!signal.aborted) {
       const move = drivers.moves.of(service);
       if (move === undefined) return;
-      // No record names the new builds before their start, or the old ones after it. The way back needs those.
+      // Protect the builds on both machines from cleanup. No record names the new builds before their start, or the old
+      // ones after it, and a failed move needs the old ones.
       const drive = () => engine.withUnrecordedBuild(service, () => this.#drive(move, this.#ports(signal)), move.from);
       try {
         return await engine.withUnrecordedBuild(service, drive, move.to);

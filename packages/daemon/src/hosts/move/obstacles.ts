@@ -62,7 +62,7 @@ async function whyMemberStays(
   return notMovable(reason, `Take part_of out of the binding of ${target}, and move each by itself.`);
 }
 
-/** A freeze would let the app stop, and then keep it from starting (I8). */
+/** Refuses to move a frozen app. The freeze would let it stop, and then keep it from starting (I8). */
 export async function whyFrozen({ engine }: ServiceMoveDeps, members: readonly MoveMember[]): Promise<Obstacle> {
   for (const { target } of members) {
     const [freeze] = (await engine.target(target))?.freezes ?? [];
@@ -71,7 +71,7 @@ export async function whyFrozen({ engine }: ServiceMoveDeps, members: readonly M
   return null;
 }
 
-/** A service that stays would go on calling the old address. */
+/** Refuses to move an app that another service needs. That service would go on calling the old address. */
 async function whyNeeded(
   { context, engine }: ServiceMoveDeps,
   { service, members }: ServiceMoveRecord,

@@ -41,7 +41,10 @@ export function performStep(work: MoveWork, operationId: string): Promise<MoveSt
   }
 }
 
-/** The engine waits for a silent machine without a limit, because the command may have taken effect there (I10). */
+/**
+ * Submits a command, and waits for its result. The engine waits for a silent machine without a limit, because the
+ * command may have taken effect there (I10).
+ */
 async function runCommand(work: MoveWork, command: Command): Promise<MoveStepResult> {
   const { engine, drivers, step, progress } = work;
   let phase = '';
@@ -72,7 +75,7 @@ async function runEffect(
 ): Promise<MoveStepResult> {
   const { context, move, step, signal, progress } = work;
   const { clock, timers } = context.machine;
-  // The way back has nothing to turn to.
+  // A move that is already returning has no fallback, so it waits for a silent machine without a limit.
   const limitMs = move.state === 'returning' && step.kind !== 'tidy' ? Infinity : SILENCE_LIMIT_MS;
   let silentSinceMs: number | undefined;
   for (;;) {

@@ -44,7 +44,7 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   return copyCertificates(work, names).catch(asRefused);
 }
 
-/** A service that has only run on agents has no user, data directory or signer here. */
+/** Prepares the daemon's machine. A service that has only run on agents has no user, data directory or signer here. */
 async function prepareOwnMachine(
   { context }: MoveWork,
   { target, workload, state }: Binding,
@@ -82,7 +82,7 @@ async function imagesOfProject({
   return backup.ok ? choicesOf(backup.value.manifest) : backup;
 }
 
-/** The new machine could order its own only once DNS names it. */
+/** Copies the app's certificates to the new machine, which could not order any until DNS points to it. */
 async function copyCertificates(
   { context, drivers, move }: MoveWork,
   names: readonly string[],
@@ -99,7 +99,7 @@ async function copyCertificates(
   return ok({});
 }
 
-/** The last look before the app stops. A build may have taken long. */
+/** Checks for obstacles once more just before the app stops, because the builds may have taken long. */
 export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { context, drivers, move } = work;
   const keeper = new BackupKeeper(context, drivers);
@@ -107,7 +107,7 @@ export async function check(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
     const { link, backups } = drivers.hosts.on(machine);
     await link?.roundTrip();
     for (const { target } of move.members.filter(({ hasData }) => hasData)) {
-      // The way back sends data to the old machine.
+      // The old machine must accept backups too, because a failed move sends the data back.
       if (backups?.write === undefined) return refused(tooOldFor(machine, 'a move'));
       const listed = await backups.list(keeper.settingsOf(target).location);
       if (!listed.ok) return listed;

@@ -1,3 +1,5 @@
+// The stored record of a move: the services that move, the list of steps, and how far the move has come.
+
 import { digestSchema } from '@idunn/authority';
 import type { RecordKind } from '@idunn/kernel';
 import { refusal } from '@idunn/schemas';
@@ -10,17 +12,17 @@ const member = z.strictObject({
   /** A server starts before its clients' data is restored, and takes no write until a client starts. */
   isServer: z.boolean(),
   hasData: z.boolean(),
-  /** Its database is in a server that moves with it, or that both machines reach. */
+  /** Whether the member's database is in a server that moves with it, or that both machines reach. */
   keepsDatabase: z.boolean(),
   /** The commit, image or package to deploy. */
   ref: z.string().nullable(),
   /** What served before the move. */
   live: z.strictObject({ plan: digestSchema, release: digestSchema }).nullable(),
-  /** The backup that carries its data, by machine. */
+  /** The backup file with the member's data, for each machine that has one. */
   backups: z.record(z.string(), z.string()),
-  /** Its backup on the old machine, from when it stopped there. */
+  /** The backup that was taken on the old machine when the member stopped there. */
   departure: z.string().nullable(),
-  /** A recovery restores its data, and does not start it. */
+  /** Set if a recovery restores the member's data, but does not start it. */
   staysDown: z.exactOptional(z.literal(true)),
   /** The schedule of backups that the move writes into its binding. */
   schedule: z.exactOptional(z.strictObject({ cron: z.string(), timeZone: z.string(), keep: z.int() })),
@@ -46,9 +48,11 @@ export const moveSchema = z.strictObject({
   to: z.string(),
   by: z.strictObject({ actor: z.string(), tenant: z.string(), reason: z.exactOptional(z.string()) }),
   since: z.string(),
-  /** The data comes from the requester's backups, and there is no way back. */
+  /**
+   * Whether the move recovers a lost app. The data then comes from the requester's backups, and there is no way back.
+   */
   isRecovery: z.boolean(),
-  /** In the order of their start. */
+  /** The services that move, in the order in which they start. */
   members: z.array(member).readonly(),
   state: z.enum(['moving', 'returning', 'moved', 'returned', 'stuck']),
   steps: z.array(step).readonly(),
@@ -56,7 +60,7 @@ export const moveSchema = z.strictObject({
   position: z.int(),
   /** Recorded before the current step runs, so that the engine takes its command only once (I6, I12). */
   operationId: z.string().nullable(),
-  /** Each member's last command before the move, and the move's own. */
+  /** The operation ids of each member's last command before the move, and of the move's own commands. */
   operations: texts,
   /** The time of the current direction's backups. It names their files, so a repeated step finds its backup. */
   takenAt: z.string().nullable(),

@@ -1,10 +1,12 @@
+// Turns the record of a move into what the operator sees, including the commands that finish it by hand.
+
 import { hostname } from 'node:os';
 import type { RefusalAnswer, ServiceMove } from '@idunn/client';
 import { MACHINE } from '../machine.ts';
 import { nameOfHost } from '../machines/host-name.ts';
 import type { MoveStep, ServiceMoveRecord } from './record.ts';
 
-/** People know the daemon's machine by its host name. */
+/** A machine's name in messages. People know the daemon's own machine by its host name. */
 export const shownName = (machine: string): string => (machine === MACHINE && nameOfHost(hostname())) || machine;
 
 function stepText({ kind, target, machine }: MoveStep): string {

@@ -7,13 +7,16 @@ import type { CarriedAcme } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../core/context.ts';
 import { changeFleetFile } from './fleet-file.ts';
 
-/** Two files must fit into a join code. A larger one is a system's bundle, which every machine has. */
+/**
+ * The largest CA file that is carried, so that two fit into a join code. A larger file is a system's bundle, which
+ * every machine has.
+ */
 const CA_LIMIT_BYTES = 4_500;
 const turns = new Turns();
 
 export async function readCaFile(file: string | null | undefined): Promise<string | null> {
   const text = file ? await readFile(file, 'utf8').catch(() => '') : '';
-  // The file may also hold a private key.
+  // Take only the certificates, because the file may also hold a private key.
   const pem = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)?.join('\n');
   return pem === undefined || pem.length > CA_LIMIT_BYTES ? null : `${pem}\n`;
 }
@@ -35,12 +38,12 @@ export async function acmeSettings({ fleet }: DaemonContext): Promise<CarriedAcm
   return acme && { directory: acme.directory, contact: acme.contact, ca: await readCaFile(acme.caFile) };
 }
 
-/** The operator has agreed to the authority's terms on the other member. A machine's own `[acme]` stays. */
+/** Takes over another member's `[acme]`, unless this machine has one. The operator has agreed to the terms there. */
 export const adoptAcme = (context: DaemonContext, { directory, contact, ca }: CarriedAcme): Promise<Outcome<unknown>> =>
   turns.take(context.fleet.directory, async (): Promise<Outcome<unknown>> => {
     const { fleet } = context;
     if ((await fleet.read()).fleet.acme !== undefined) return ok(null);
-    // An edit needs a text that parses.
+    // This empty edit checks that fleet.toml parses, which the real edit needs.
     const valid = await changeFleetFile(fleet.directory, (text) => text);
     if (!valid.ok) return valid;
     const file = ca === null ? ok(null) : await writeCaFile(context, 'acme', ca);

@@ -41,7 +41,7 @@ export function tiedTo(
 
 /** The binding's text for a region, and a sentence for each change. */
 export function withRegion({ binding, document }: BindingDocument): { text: string; notes: readonly string[] } {
-  // With the default interval, the database could name uploads that a failover has lost.
+  // Copy files continuously. With the default interval, the database could name uploads that a failover has lost.
   let text = withSetting(document.text, 'region', 'files', '"continuous"');
   const notes = [`Added [region] to ${document.file}.`];
   const { target, source, state } = binding;

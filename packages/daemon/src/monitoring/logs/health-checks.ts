@@ -10,7 +10,7 @@ import { VISITS_LIMIT, Visits } from './visits.ts';
 export type IsHealthCheck = (line: TimedLine, request: RequestInLine) => Promise<boolean>;
 
 const OWN_AGENT = 'idunn-attendant';
-/** A field for the user agent, a well-known one, or the last two fields of the combined log format. */
+/** Matches a line that names a user agent: by a field, by a well-known name, or in the combined log format. */
 const NAMES_AGENT = /user.?agent|mozilla\/|curl\/|wget|" "[^"]{2,}"/i;
 /** The app and the router log one request at slightly different times. */
 const SLACK_MS = 500;
@@ -18,7 +18,7 @@ const SLACK_MS = 500;
 const ACCESS_LOG_DELAY_MS = 1_000;
 /** How long an app may have buffered the first line that is read. */
 const BUFFERED_MS = 600_000;
-/** SSH, mail, DNS, message queues and databases. */
+/** The usual ports of SSH, mail, DNS, message queues and databases. */
 const PORTS_WITHOUT_HTTP = new Set([22, 2222, 25, 465, 587, 993, 53, 1883, 5672, 3306, 5432, 6379, 27_017]);
 
 /** Returns `null` if no line can show that a check of this service has passed. */
@@ -72,7 +72,10 @@ function hasOtherEntrance({ route, launch }: Plan): boolean {
   return project.grants.some((grant) => /^(?:host:network|external-network:|network-driver:|container:)/.test(grant));
 }
 
-/** An app may buffer its output. A line's request is then as old as the previous write of such lines. */
+/**
+ * Returns a function that gives the earliest time of a line's request. An app may buffer its output, so the request may
+ * be as old as the previous write of such lines.
+ */
 function bufferedSince(): (line: TimedLine) => number {
   const writes = new Map<string, { readonly atMs: number; readonly previousMs: number }>();
   return ({ activation, fromMs, toMs }) => {

@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 
 export interface RequestInLine {
   readonly method: string;
-  /** With its query. */
+  /** The request's path, including its query. */
   readonly path: string;
   readonly status: number;
 }
@@ -11,20 +11,20 @@ export interface RequestInLine {
 export interface ParsedLine {
   /** The line's beginning, without colours. */
   readonly text: string;
-  /** `null` if the line states none. */
+  /** The log level, or `null` if the line states none. */
   readonly level: 'error' | 'warning' | 'other' | null;
   readonly request: RequestInLine | null;
 }
 
 type Fields = ReadonlyMap<string, string>;
 
-/** These bound the time that the patterns take for a line. */
+/** Only this many characters of a line are matched, which bounds the time that the patterns take. */
 const [TEXT_CHARACTERS, HEAD_CHARACTERS] = [1_000, 160];
 
 const ERRORS = 'error|erro|eror|err|fatal|fata|ftl|critical|crit|panic|severe|emergency|emerg|alert|fail';
 const WARNINGS = 'warning|warn|wrn';
 const LEVELS = `${ERRORS}|${WARNINGS}|info|inf|notice|note|log|debug|dbg|dbug|trace|verbose`;
-/** The numbers are those of pino and Bunyan. */
+/** The numeric levels are those of the loggers pino and Bunyan. */
 const IS_ERROR = new RegExp(`^(?:${ERRORS}|dpanic|[efc]|50|60)$`, 'i');
 const IS_WARNING = new RegExp(`^(?:${WARNINGS}|w|40)$`, 'i');
 /** The places where text formats put a level. The word "error" in a sentence is none of them. */
@@ -45,11 +45,11 @@ const EXCEPTIONS = [
 const METHOD = '(?<method>GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)';
 const STATUS = String.raw`(?<status>[1-5]\d\d)`;
 const REQUEST = new RegExp(String.raw`\b${METHOD}[ |]+"?(?:https?://[^/\s]+)?(?<path>/[^\s"]*)(?: HTTP/[\d.]+)?`);
-/** A number with a unit is a duration or a size. */
+/** Matches a status after the path. A number with a unit is skipped, because it is a duration or a size. */
 const STATUS_AFTER = new RegExp(
   String.raw`^"?(?: (?:for|from) \S+)?[\s\-=>|:,([]+(?:status[=:] ?)?${STATUS}(?![\w.]| ?[mµn]s\b| bytes)`,
 );
-/** Gin and Fiber write columns, and PHP's server writes `[200]:`. */
+/** Matches a status before the request. Gin and Fiber write columns, and PHP's server writes `[200]:`. */
 const STATUS_BEFORE = new RegExp(String.raw`(?:\| +|\[)${STATUS}(?: +\||\]: $)`);
 const PAIR = /(?:^|\s)([\w.@]+)=(?:"((?:[^"\\]|\\.)*)"|(\S*))/g;
 
@@ -67,7 +67,7 @@ export function parseLine(line: string): ParsedLine {
   if (json !== null) return { text, level: levelOf(field(json, 'level')), request: requestInFields(json) };
   const isLogfmt = /^[\w.@]+=/.test(text);
   const request = isLogfmt ? null : REQUEST.exec(text);
-  // A visitor chooses what follows the method: the path, the referrer and the user agent.
+  // Look for the level only before the method. A visitor chooses what follows: the path, referrer and user agent.
   const own = text.slice(0, request?.index);
   const pairs = logfmtFields(own);
   const level = levelOf(field(pairs, 'level')) ?? (isLogfmt ? null : levelInText(own.slice(0, HEAD_CHARACTERS)));

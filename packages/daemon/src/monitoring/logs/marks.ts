@@ -5,7 +5,9 @@ import { type ParsedLine, parseLine } from './line-format.ts';
 
 export type MarkedLine = TimedLine & Pick<LogLine, 'mark'>;
 
-/** A program writes a stack trace at once. Some indent their ordinary lines too. */
+/**
+ * The longest gap between the lines of one stack trace. Indentation is not enough, because ordinary lines may have it.
+ */
 const TRACE_GAP_MS = 1_000;
 /** Indented lines continue an error, and so do these of Node, Java, PHP, Python, Rust, Go, Ruby and PostgreSQL. */
 const CONTINUATIONS = [

@@ -8,7 +8,7 @@ const WHOLE_LOG_LINES = 2_000;
 /** When visitors asked for some paths, according to the access log. The router never logs Idunn's own checks. */
 export class Visits {
   readonly #paths: ReadonlySet<string>;
-  /** In the order of their ends. */
+  /** The visits, ordered by the time at which they ended. */
   readonly #visits: { readonly fromMs: number; readonly toMs: number }[] = [];
   #longestMs = 0;
   #knownSinceMs = Number.NEGATIVE_INFINITY;

@@ -15,7 +15,7 @@ export const SEARCH_MS = 2_000;
 /** An error that is older than this has probably another cause. */
 const RECENT_MS = 300_000;
 const LINES_PER_LOG = 200;
-/** A script often states no level, as in "cannot open report.csv". */
+/** Matches an error without a log level, as scripts print them: "cannot open report.csv". */
 const COMPLAINT = /^\w[^"]*\b(?:refused|denied|not set)$|^(?:[\w./-]+: )*(?:cannot|could not|failed to) /i;
 
 const EXPLAINED_BY_LOG: ReadonlySet<string> = new Set<IncidentCode>([
@@ -40,7 +40,7 @@ export interface AppErrorDeps {
 
 export type AppError = Pick<IncidentNotice, 'error' | 'transaction'>;
 
-/** Never fails, because a notice without the error is better than none. */
+/** Finds the app's error for an incident. Never fails, because a notice without the error is better than none. */
 export async function appErrorOf(deps: AppErrorDeps, event: IncidentEvent): Promise<AppError> {
   const service = serviceOfTarget(event.target);
   if (service === null || event.state === 'closed') return {};
@@ -92,7 +92,7 @@ async function lastError(lines: AsyncIterable<MarkedLine | 'end'>): Promise<Mark
   for await (const one of lines) {
     if (one === 'end') continue;
     const { text, level, request } = parseLine(one.line);
-    // A failed request's line follows the error that caused it, and a visitor chooses its path.
+    // Skip request lines. They only follow the real error, and a visitor chooses their path.
     if (request !== null) continue;
     if (one.mark === 'error') error = one;
     else if (level === null && COMPLAINT.test(text)) complaint = one;

@@ -5,7 +5,10 @@ import { incidentTitle, remedyFor, withoutIds } from '@idunn/client/words';
 import type { Refusal } from '@idunn/kernel';
 import { incidentPlace, type NoticeLink, type PagePlace, serviceOfTarget, tabPlace } from './page-link.ts';
 
-/** In UTF-8 bytes. The title and footer leave room for a detail within the smallest limit, Discord's 2,000. */
+/**
+ * The size limits of a message's parts, in UTF-8 bytes. The title and footer leave room for a detail within the
+ * smallest limit, Discord's 2,000.
+ */
 const LIMITS = { title: 250, subject: 200, error: 400, output: 500, footer: 1_000 } as const;
 const OUTPUT_LINES = 10;
 
@@ -67,9 +70,9 @@ export function incidentMessage(notice: IncidentNotice, subjectOf: SubjectOf): M
   const { fleet, at, target, state, code, detail, remedy, error, transaction, commit, commitSubject } = notice;
   const title = titleOf(fleet, target, incidentTitle(code));
   const isOpen = state === 'opened';
-  // Such an incident also ends when another version goes live, which proves nothing about that one.
+  // An incident about a deployment also ends when another version goes live, which does not prove that version good.
   const isReplaced = code.includes('deployment');
-  // A loss is not mended when its incident ends.
+  // Lost writes do not come back when their incident ends, so it is "Closed" and not "Resolved".
   const ending = isReplaced || code === 'writes-lost' ? 'Closed' : 'Resolved';
   const afterwards = isReplaced ? 'Check the live version with idunn status SERVICE.' : 'Nothing.';
   // An incident about a deployment names a commit that is not live.

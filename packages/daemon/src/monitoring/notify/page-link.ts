@@ -17,7 +17,7 @@ const TABS = {
   domains: 'Domains & password',
 } as const;
 
-/** Any other incident of a service leads to its overview. */
+/** The tab to which each incident links. Any other incident of a service links to its overview. */
 const TAB_OF: Readonly<Record<string, keyof typeof TABS>> = {
   'admitted-process-lost': 'log',
   'backup-binding-invalid': 'backups',

@@ -3,14 +3,17 @@ import type { DeepReadonly, MachineDisks } from '@idunn/client';
 import { type Clock, messageOf, type Timers, within } from '@idunn/kernel';
 import type { DiskContents } from '@idunn/system';
 
-/** While somebody keeps asking, a machine measures for at most a twentieth of the time. */
+/**
+ * The pause between two measurements. Even if somebody keeps asking, a machine measures at most a twentieth of the
+ * time.
+ */
 const REST = { leastMs: 60_000, factor: 20, afterFailureMs: 10_000 };
 /** The request that starts a measurement waits this long for it, which is enough for a small server. */
 const ANSWER_WITHIN_MS = 1_500;
 const MEASURE_LIMIT_MS = 1_800_000;
 
 export interface DiskSurveysDeps {
-  /** `undefined` for an agent that is too old. */
+  /** Measures a machine's disks. Returns `undefined` if its agent is too old for that. */
   readonly measure: (machine: string, signal: AbortSignal) => Promise<readonly DiskContents[] | undefined>;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly timers: Timers;

@@ -11,7 +11,7 @@ const CURRENT_MS = 60_000;
 export interface MachineSamplerDeps {
   /** The daemon's own machine, and those with an agent. */
   readonly names: () => readonly string[];
-  /** `undefined` for an agent that is too old. */
+  /** Reads a machine's load. Returns `undefined` if its agent is too old for that. */
   readonly loadOf: (machine: string) => Promise<MachineLoad | undefined>;
   readonly store: UsageStore;
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
@@ -35,7 +35,7 @@ export class MachineSampler {
     return this.#deps.names().includes(machine);
   }
 
-  /** Never rejects. */
+  /** Takes one sample of each machine. Never rejects. */
   async look(): Promise<void> {
     const { names, store, onFault } = this.#deps;
     for (const machine of this.#last.keys()) {

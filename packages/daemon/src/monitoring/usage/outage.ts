@@ -1,7 +1,7 @@
 // Finds out whether a known outage explains a service's errors: its own, or that of a service that it needs. Pure.
 import type { EngineApi, ServingTarget } from '@idunn/authority';
 
-/** While one of these has its cause, the service cannot use its data or keeps exiting. */
+/** The incidents that mean an outage: the service cannot use its data, or keeps exiting. */
 const OUTAGE_CODES: ReadonlySet<string> = new Set(['lease-row-unreadable', 'restarted-too-often', 'writes-refused']);
 
 export interface Availability {

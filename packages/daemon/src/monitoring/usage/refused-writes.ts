@@ -3,14 +3,14 @@ import { shellWord } from '@idunn/authority';
 import type { RedisWrites } from '@idunn/stores';
 
 const MIB = 2 ** 20;
-/** A server starts with this much, and the advice is a multiple of it. */
+/** A server starts with this much memory, and the advised size is a multiple of it. */
 const STEP_MIB = 256;
 const MEMORY_OPTION = /--maxmemory\s+\S+/gi;
 const REPLICATION_OPTIONS = /--(?:(?:replica|slave)of\s+\S+|min-(?:replica|slave)s-to-write)\s+\S+/gi;
 
 export interface ServerSettings {
   readonly target: string;
-  /** Its variable `SERVER_OPTIONS`. */
+  /** The value of the server's variable `SERVER_OPTIONS`. */
   readonly options: string;
   /** `limits.memory_bytes` of its binding. */
   readonly memoryBytes?: number | undefined;
@@ -65,7 +65,7 @@ function whenFull(server: ServerSettings, { usedBytes, limitBytes }: RedisWrites
   };
 }
 
-/** Either command also undoes what a client has changed in the running server. */
+/** The command that restarts the server with these options. A restart also undoes what a client has reconfigured. */
 function restartWith({ target, options }: ServerSettings, wanted: string): string {
   const tidy = (text: string): string => text.trim().replaceAll(/\s+/g, ' ');
   if (tidy(wanted) === tidy(options)) return `idunn restart ${target}`;

@@ -11,7 +11,10 @@ import { serversOn } from '../../hosts/machines/servers.ts';
 import { wireMachineMeters } from './machines.ts';
 import { Sampler } from './sampler.ts';
 
-/** Adds the sampler's remedies to the watch's. The engine exists before the sampler, so it asks for that late. */
+/**
+ * Adds the sampler's remedies to the watch's. `sampler` is a function, because the engine is created before the
+ * sampler.
+ */
 export const withRemediesOf = (sampler: () => Sampler, watch: WatchPort): WatchPort => ({
   ...watch,
   remedyOf: (target, code) => watch.remedyOf?.(target, code) ?? sampler().remedyOf(target, code),

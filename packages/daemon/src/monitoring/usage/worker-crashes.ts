@@ -15,7 +15,10 @@ interface Crashes {
 
 export type WorkerCrashes = ReadonlyMap<string, Crashes>;
 
-/** `mayBeLooping`: an earlier daemon has left an open incident, and the times of its crashes are lost. */
+/**
+ * Adds the workers' new crashes to the known ones. `mayBeLooping` is set if an earlier daemon has left an open
+ * incident, whose crash times are lost.
+ */
 export function crashesAfter(
   before: WorkerCrashes,
   { atMs, replicas }: { readonly atMs: number; readonly replicas: readonly ServingReplica[] },
