@@ -17,6 +17,7 @@ export const COVERED_BY = {
   authority: 'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts',
   cli: 'manual init your guides setup adopt upgrade remote ci install everywhere bare tutorial',
   client: 'remote ci libraries',
+  config: 'settings edit combinations earlier roots trust',
   daemon: 'acme telemetry tenants notices backup restored gone page profile own',
   drivers: 'systemd everywhere containers nomad haproxy nginx hostile secrets copy static shared reboot web',
   host: 'machine agent deploy backup migrations systemd containers everywhere',
@@ -33,6 +34,8 @@ export const COVERED_BY = {
   router: 'router routes wire parser protocols canary http http2 tls switch succession',
   schemas: 'deploy agent page',
   simulator: 'simulator',
+  stores: 'backup migrations postgres redis mixed copy shared adopt',
+  system: 'sandbox secrets key hostile root shared reboot',
   web: 'page',
   workload: 'deploy mixed upgrade libraries',
 };
