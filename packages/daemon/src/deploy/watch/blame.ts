@@ -56,7 +56,7 @@ export async function blameVersion(
   return { ...inState(watch, 'rolling-back', says), previous, blame, operationId: world.freshId() };
 }
 
-/** Withdraws the blame, because the last good version, live again since `sinceMs`, fails in the same way. */
+/** The last good version, live again since `sinceMs`, fails alike. Withdraws the blame, unless a migration ran. */
 export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Watch {
   const { lastGood, data, backup } = blame;
   const blamed = { ...watch, shown: { ...watch.shown, revision: blame.revision } };

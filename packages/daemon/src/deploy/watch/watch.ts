@@ -12,7 +12,7 @@ import { CONFIRM_MS, inState, LOOK_MS, type Watched, withOwnVersion } from './wa
 
 /** Until there are this many errors, other clients may simply not have come yet. */
 const ONE_CLIENT_ERRORS = 10;
-/** If the daemon was away for longer than this, new errors are no longer blamed on the deployment. */
+/** If a daemon resumes a watch this long after its planned end, the deployment is no longer judged. */
 const LATE_MS = 60_000;
 /**
  * The limit on excused pages. Each check starts the old version on a copy, and a crawler may never run out of pages.
