@@ -24,7 +24,10 @@ export interface PartsChoice {
   readonly parts: readonly PartBackup[];
 }
 
-/** A restore never rewinds a queue unasked: that would run its jobs again, and drop the newer ones. */
+/**
+ * Decides whether a restore includes the app's parts. A restore never rewinds a queue unasked: that would run its jobs
+ * again, and drop the newer ones.
+ */
 export async function chooseParts(
   context: Context,
   target: string,

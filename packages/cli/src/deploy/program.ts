@@ -1,3 +1,5 @@
+// Declares the commands that deploy a service, with their options and help.
+
 import { type Command, Option } from 'commander';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
 import type { Environment } from '../edge/environment.ts';

@@ -38,20 +38,20 @@ export async function openEditorFile(environment: Environment, name: string): Pr
     async merge(yours, base, server) {
       const sides = { yours, base, server };
       for (const [side, text] of Object.entries(sides)) await writeFile(join(directory, side), text);
-      // The exit code only counts the conflicts.
+      // Ignore the exit code, which is only the number of conflicts.
       const merged = await runToEnd('git', ['merge-file', '--stdout', ...Object.keys(sides)], { cwd: directory });
       for (const side of Object.keys(sides)) await rm(join(directory, side));
       return merged.stdout || null;
     },
     async discard() {
       await rm(path, { force: true });
-      // The editor may have left a backup of its own.
+      // The directory stays if the editor has left a backup file in it.
       await rmdir(directory).catch(() => undefined);
     },
   };
 }
 
-/** Returns what went wrong, or `null`. */
+/** Opens the file in the user's editor. Returns what went wrong, or `null`. */
 function runEditor(environment: Environment, file: string): Promise<string | null> {
   const isWindows = process.platform === 'win32';
   const usual = isWindows ? 'notepad' : existsSync('/usr/bin/nano') ? 'nano' : 'vi';
@@ -60,7 +60,7 @@ function runEditor(environment: Environment, file: string): Promise<string | nul
   // On Windows, `code` is a batch file, which only cmd.exe starts.
   const [program = '', ...rest] = isWindows ? ['cmd.exe', '/d', '/c', 'call', ...words] : words;
   const child = spawn(program, [...rest, file], { stdio: 'inherit' });
-  // Ctrl-C is for the editor.
+  // Ignore Ctrl-C while the editor runs, because it is meant for the editor.
   const stopIgnoring = environment.onInterrupt(() => {});
   return new Promise<string | null>((done) => {
     child.on('error', (error) => done(`The editor ${editor} did not start: ${error.message}`));

@@ -7,7 +7,7 @@ const OUTPUT_BYTES = 64 * 1024 * 1024;
 
 export interface ProjectClone {
   readonly top: string;
-  /** The user's directory, from the top. */
+  /** The user's working directory, relative to the top of the clone. */
   readonly prefix: string;
   /** The directory is no Git repository. Its files count as committed, except its env files. */
   readonly isFolder?: true;

@@ -1,4 +1,4 @@
-// A folder without Git in the role of a clone.
+// Lets a folder without Git be deployed like a clone.
 import { constants } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ export function projectFolder(top: string, named: readonly string[] = []): Proje
     service: async () => (await servicesOfFolder(top))[0] ?? null,
     async rememberService(_directory, name) {
       if (named.length > 0 || (await servicesOfFolder(top)).includes(name)) return;
-      // In a read-only folder, --compose names the file each time.
+      // Ignore a failure. In a read-only folder, the user names the file with --compose each time.
       await writeFile(join(top, SERVICES_FILE), `${name}\n`, { flag: APPEND }).catch(() => undefined);
     },
   };

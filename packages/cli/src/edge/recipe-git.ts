@@ -6,10 +6,10 @@ import { runToEnd } from '@idunn/kernel/programs';
 import type { Environment } from './environment.ts';
 
 const OUTPUT_BYTES = 16 * 1024 * 1024;
-/** A new server often has no name and address for commits. */
+/** The author of a commit if Git has no name and e-mail address, as is common on a new server. */
 const OWN_IDENTITY = ['-c', 'user.name=Idunn', '-c', 'user.email=idunn@localhost'];
 
-/** Paths are relative to the directory. */
+/** The Git operations on a recipe's repository. Paths are relative to the recipe's directory. */
 export interface RecipeGit {
   head(): Promise<string>;
   /** The full name of the branch, or nothing. */
@@ -61,7 +61,10 @@ export async function recipeGit(environment: Environment, directory: string): Pr
   };
 }
 
-/** Root must neither run another user's hooks, nor leave files in `.git` that this user cannot replace. */
+/**
+ * The options that run Git as the directory's owner. Root must neither run another user's hooks, nor leave files in
+ * `.git` that this user cannot replace.
+ */
 async function asOwner(environment: Environment, directory: string): Promise<object> {
   const { uid, gid } = await stat(directory);
   if (!environment.root || uid === 0) return {};

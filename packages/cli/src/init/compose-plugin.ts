@@ -16,7 +16,7 @@ export async function withComposeModel(
     texts: texts.map(({ path, text }) => ({ path: fromTop(path), text })),
   });
   if (model === null) {
-    // Compose's message may quote a secret.
+    // Do not show Compose's message, because it may quote a secret.
     const what = `Docker Compose refuses ${files.join(' with ')}, so init used its own reader`;
     return {
       facts,

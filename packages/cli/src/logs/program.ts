@@ -45,7 +45,7 @@ export function logsCommand(idunn: Command, environment: Environment, finish: Fi
       new Option('--access', 'show the requests of its route instead').conflicts(['process', 'replica', 'previous']),
     )
     .action(async (target: string, named: string | undefined, { access, container }: LogFlags, command: Command) => {
-      // As in `idunn logs tail shop`. The error then says what to type.
+      // Catch a call such as `idunn logs tail shop`. The error then says what to type.
       if (named !== undefined && (access || meantByVerb(command)))
         command.error("error: too many arguments for 'logs'.");
       if (access === true) {

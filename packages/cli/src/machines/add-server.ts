@@ -11,7 +11,7 @@ import { destinationAt, installOnServer, runForJson } from '../server/further.ts
 import { surveyServer } from '../server/survey.ts';
 
 export interface AddMachineOptions extends Pick<ConnectMachineRequest, 'name' | 'address' | 'reason'> {
-  /** Gives a member this command's build. */
+  /** Updates a machine that has already joined to the build of this command. */
   readonly update?: true;
   readonly yes?: boolean | undefined;
   readonly archive?: string | undefined;
@@ -27,7 +27,7 @@ export interface AddedMachine {
 
 const START_AGENT = 'connect it to the daemon, which opens a port for that, and start its agent, now and at each boot';
 
-/** The name of a server may be an alias that only this user's ssh knows. */
+/** Resolves a server's name, which may be an alias in this user's ssh configuration. */
 async function realHostOf({ host, configuration }: SshDestination): Promise<string> {
   const shown = await outputOf('ssh', ['-G', ...destinationOf(host, configuration)]).catch(() => '');
   return /^hostname ([\w.:-]+)$/m.exec(shown)?.[1] ?? host.name;
@@ -41,7 +41,7 @@ export async function addMachineBySsh(
 ): Promise<Answer<AddedMachine>> {
   const { yes, archive, name, address } = options;
   const say = (line: string): void => (json ? undefined : printLines(environment.out, [line]));
-  // Nothing is installed for a daemon that is away or too old.
+  // Ask the daemon first, so that nothing is installed if it is unreachable or too old.
   const reached = await client.prepareMachines({ services: [] });
   if (!reached.ok) return reached;
   const surveyed = await surveyServer(destinationAt(environment, host));

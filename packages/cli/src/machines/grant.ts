@@ -19,7 +19,7 @@ async function grantMissing(
     const granted = await (environment.caller?.grant?.(machine) ?? askAndGrant(environment, machine, options));
     if (!granted.ok) return granted;
   }
-  // With the grants, this call creates the data directories.
+  // Now that the grants are given, the same call creates the data directories.
   const after = await client.prepareMachines(request);
   if (!after.ok) return after;
   const [left] = after.value.machines;
@@ -41,7 +41,10 @@ export async function grantOnMachine(
   return found.ok ? grantMissing(context, request, found.value, options) : found;
 }
 
-/** Does the same before a deployment, for these services and their parts, on the machines that were added by ssh. */
+/**
+ * Grants what is missing before a deployment, for these services and their parts, on the machines that were added by
+ * ssh.
+ */
 export async function grantForDeployment(
   context: Context,
   services: readonly string[],

@@ -59,7 +59,7 @@ async function begin(
 ): Promise<Answer<Move>> {
   const { client } = context;
   const planned = await client.moveService(service, { ...request, dryRun: true });
-  // Naming the app's own machine ends a move that has not stopped it yet.
+  // Naming the app's current machine cancels a move that has not yet stopped the app.
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
   if (!planned.ok || planned.value.state !== 'planned') return planned;
   const { from, to, services } = planned.value;
@@ -71,7 +71,7 @@ async function begin(
   }
   const listed = await client.machines();
   if (!listed.ok) return listed;
-  // The old machine must let the data leave.
+  // The old machine needs a grant too, to send the data.
   for (const machine of isRecovery ? [to] : [to, from]) {
     if (!listed.value.machines.some(({ name }) => name === machine)) continue;
     const granted = await grantOnMachine(context, machine, services, options, isRecovery ? {} : { forMove: true });

@@ -1,4 +1,5 @@
-// The service of a lost agent. The daemon still has its bindings, secrets and commits, so only its data is fetched.
+// Restores the service of a lost agent. The daemon still has its bindings, secrets and commits, so only its data is
+// fetched.
 import { hostname } from 'node:os';
 import { type Answer, answered, declined, type FoundService, type Status, type TargetStatus } from '@idunn/client';
 import { maintain } from '@idunn/install/system';
@@ -10,7 +11,7 @@ import { moveInFleet } from '../move/in-fleet.ts';
 import { lossWarning, printRestore } from './render.ts';
 import { confirmOff, type OffsiteRestoreOptions, type RestoreAccess } from './restore-input.ts';
 
-/** The daemon notices a machine's end only by its pings. */
+/** How long to wait until the daemon sees the machine as lost. It notices that only by missing pings. */
 const SILENCE = { everyMs: 1_000, times: 30 };
 
 type Options = OffsiteRestoreOptions & Readonly<{ service: string; fleet: string; machine: string | null }>;
@@ -101,7 +102,7 @@ function endsOf(
 const notLost = (machine: string, move: string): Answer<never> =>
   declined('machine-attached', `${machine} answers, so it is not lost`, `Run ${move}, which loses no data.`);
 
-/** From then on the daemon refuses the machine's agent, which starts nothing by itself. */
+/** Removes the lost machine. The daemon then refuses its agent, which starts nothing by itself. */
 async function giveUpMachine({ client, environment }: Context, name: string, move: string): Promise<Answer<unknown>> {
   for (let attempt = 0; attempt < SILENCE.times; attempt++) {
     const removed = await client.removeMachine(name, { destroyed: true, reason: 'lost; idunn offsite restore' });

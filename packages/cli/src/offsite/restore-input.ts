@@ -82,7 +82,10 @@ async function namedBucket(
   );
 }
 
-/** The old machine's bucket key may be revoked, or stored in a file that was lost with the machine. */
+/**
+ * Sets up off-site backups with the credentials of this restore. The old machine's bucket key may be revoked, or stored
+ * in a file that was lost with the machine.
+ */
 export async function resumeUploads(
   { client, environment }: Context,
   { bucket, recipients }: RestoreAccess,

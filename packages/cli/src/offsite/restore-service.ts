@@ -76,7 +76,7 @@ async function fromOtherFleet(
   if (!planned.ok) return planned;
   const prepared = await prepareMachine(environment, imported.value, options);
   if (!prepared.ok || prepared.value !== EXIT.done) return prepared;
-  // Nothing starts here before the old machine can learn of it (I1).
+  // Write the marker first. Nothing may start here before the old machine can learn of the restore (I1).
   const targets = planned.value.map(({ target }) => target);
   const marked = await maintain(fleet, 'markRestored', { bucket, source, targets, isWholeFleet: false });
   if (!marked.ok) return marked;

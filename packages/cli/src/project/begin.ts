@@ -11,7 +11,7 @@ import { filesHere, type NameMeaning } from './name-meaning.ts';
 import type { ProjectOptions } from './options.ts';
 import { dialogueOf } from './questions.ts';
 
-/** Answers the commit to deploy. */
+/** Sets up a new project, and returns the commit to deploy. */
 export async function beginProject(
   context: Context,
   target: string,
@@ -37,7 +37,7 @@ export async function beginProject(
   return firstUp({ context, target, clone, dialogue }, options);
 }
 
-/** Makes the fleet that `--fleet` names, as `init` does, if a project would begin in it. Answers whether it did. */
+/** Makes the fleet that `--fleet` names, as `init` does, if a project would begin in it. Returns whether it did. */
 export async function makeFleet(environment: Environment, options: ProjectOptions): Promise<Answer<boolean>> {
   const dialogue = dialogueOf(environment, options);
   if (dialogue === null || serverOf(environment) !== undefined || isTenant(environment)) return answered(false);

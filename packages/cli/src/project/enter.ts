@@ -40,7 +40,7 @@ export async function enterProject(
   return applied.ok ? answered({ meaning, ...(sent && { commit: sent.value }) }) : applied;
 }
 
-/** `null` unless `--compose` names files of a plain folder. */
+/** Sends the files that `--compose` names in a plain folder. Returns `null` in any other case. */
 async function sendNamedFiles(
   context: Context,
   target: string,
@@ -54,5 +54,5 @@ async function sendNamedFiles(
   return named.ok ? sendFolder(context, target, meaning.clone, { dialogue, named: named.value }) : named;
 }
 
-/** The refusals that the operator's answers can end. */
+/** The refusals that can be resolved by asking the operator for grants or values. */
 export const LACKS_ANSWERS: ReadonlySet<string | undefined> = new Set(['compose-not-granted', 'compose-invalid']);

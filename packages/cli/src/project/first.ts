@@ -36,7 +36,7 @@ import { chooseWebsite, routeOf, websiteOfDockerfile } from './website.ts';
 
 type FirstInterview = Interview & { readonly clone: ProjectClone };
 
-/** Answers the commit to deploy. After a refusal or an interruption, nothing of the project is left on the server. */
+/** Returns the commit to deploy. After a refusal or an interruption, nothing of the project is left on the server. */
 export async function firstUp(interview: FirstInterview, options: ProjectOptions): Promise<Answer<string>> {
   const { context, target, clone, dialogue } = interview;
   const { environment, client, server } = context;

@@ -1,4 +1,4 @@
-// What a project wants on the machine, and the operator's word on it (I11).
+// Shows what a project wants to use on the machine, and asks the operator to grant it (I11).
 import { type Answer, answered, declined } from '@idunn/client';
 import { isPortGrant, onLoopback, openedDatabase } from '@idunn/init';
 import { table } from '../render/table.ts';
@@ -8,7 +8,7 @@ import type { SurveyAnswer } from './values.ts';
 
 const ROOT = 'root';
 
-/** Answers the grants to add to the binding. A no to the last question is a refusal. */
+/** Asks the operator, and returns the grants to add to the binding. A "no" to the last question is a refusal. */
 export async function askGrants(
   dialogue: Dialogue,
   { neededGrants, services, oldProject }: Pick<SurveyAnswer, 'neededGrants' | 'services' | 'oldProject'>,
@@ -28,7 +28,7 @@ export async function askGrants(
   if (rows.length > 0)
     dialogue.say('It needs your permission for:', ...table(rows.map(([one, why]) => [`  ${one}`, why])));
   const grants = rows.map(([grant]) => grant);
-  // Enter alone grants neither what can give a container the machine, nor what a later commit has added.
+  // The default answer is "no" for a grant that could give a container the machine, or that a later commit has added.
   const isUsual = isFirst && grants.every((grant) => grant === ROOT || isPortGrant(grant));
   if (!isFirst && grants.some((grant) => grant !== ROOT && !isPortGrant(grant)))
     dialogue.say('Later commits get this too. Settings or idunn edit shows from which repository they may come.');

@@ -8,7 +8,7 @@ import { dialogueOf } from './questions.ts';
 import { surveyWithValues } from './values.ts';
 
 /**
- * After a commit was refused: asks for the values and grants that it lacks. Answers whether it lacked any, so that a
+ * After a commit was refused: asks for the values and grants that it lacks. Returns whether it lacked any, so that a
  * second attempt is worth making.
  */
 export async function askForMore(

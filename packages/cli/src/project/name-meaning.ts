@@ -12,7 +12,7 @@ const MAY_BE_PROJECT = /compose.*\.ya?ml$|^Dockerfile|^\.idunn-service$/;
 
 /** What a name means in the user's directory. */
 export type NameMeaning =
-  /** No binding has it, or only a draft. */
+  /** No binding has this name, or only a draft does. */
   | { readonly kind: 'new'; readonly clone: ProjectClone; readonly why: RefusalAnswer }
   /** A Compose project that gets its commits from this clone. */
   | { readonly kind: 'own'; readonly clone: ProjectClone }
@@ -25,7 +25,7 @@ export async function cloneHere({ directory }: Environment, from = '.') {
   return { clone: projectClone(here.repository, resolve(directory, from)), targets: here.targets, hasRecipe };
 }
 
-/** The same, or else a plain folder. `null` if that has nothing that `up` could run. */
+/** Finds the clone in this directory, or else a plain folder. Returns `null` if it has nothing that `up` could run. */
 export async function filesHere(
   environment: Environment,
   options: Pick<ProjectOptions, 'from' | 'compose'>,

@@ -30,7 +30,7 @@ export interface ProjectOptions {
 
 export const NAMED_AFTER_FOLDER = '--named-after-folder';
 
-/** Those that change a binding. */
+/** The options that change a binding. */
 export const SETTINGS = [
   'compose',
   'grant',

@@ -13,7 +13,7 @@ export interface Dialogue {
   readonly isScript: boolean;
   say(...lines: readonly string[]): void;
   confirm(question: string, byDefault: boolean): Promise<Answer<boolean>>;
-  /** Answers the position of the choice. The default is the first. */
+  /** Asks the user to choose, and returns the index of the choice. The default is the first. */
   choose(question: string, choices: readonly string[]): Promise<Answer<number>>;
   /** Asks until `read` accepts the answer. */
   ask<T>(prompt: string, read: (typed: string) => T | undefined): Promise<Answer<T>>;
@@ -24,7 +24,7 @@ export interface Dialogue {
 export const stopped = (): Answer<never> =>
   declined('init-not-written', 'you stopped, so nothing was deployed', 'Run the command again when you are ready.');
 
-/** `null` if there is neither a terminal nor `--yes`. */
+/** Creates the dialogue with the user. Returns `null` if there is neither a terminal nor `--yes`. */
 export function dialogueOf(environment: Environment, { yes, json }: ProjectOptions): Dialogue | null {
   const isScript = yes === true;
   if (!isScript && (json === true || !environment.err.terminal || environment.isUnattended?.() === true)) return null;

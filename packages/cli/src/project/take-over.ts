@@ -14,7 +14,10 @@ type Found = NonNullable<SurveyAnswer['plainProjects']>[number];
 const describe = ({ name, directory, isRunning }: Found): string =>
   `${name} (${isRunning ? 'running' : 'stopped'}${directory === null ? '' : `, in ${directory}`})`;
 
-/** Answers the project to take over. A script must say it: neither a stop nor an empty twin is a safe default. */
+/**
+ * Chooses the project to take over. A script must choose explicitly, because neither stopping the old project nor
+ * starting an empty second one is a safe default.
+ */
 export async function chooseOldProject(
   dialogue: Dialogue,
   found: readonly Found[],
@@ -35,7 +38,7 @@ export async function chooseOldProject(
       `Docker Compose has a project with the same ${one.match} on the server: ${describe(one)}.`,
       'Idunn can copy its data, rehearse on it, and then stop it. Only host paths and external volumes are shared.',
     );
-    // Many projects have services called web and db.
+    // Default to "yes" only if the name matches, because many projects have services called web and db.
     const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', one.match === 'name');
     if (!agreed.ok || agreed.value) return agreed.ok ? answered(one.name) : agreed;
   }
@@ -66,7 +69,7 @@ export async function surveyWithTakeOver(
   return chosen?.ok === false ? chosen : withValues(dotEnv.value);
 }
 
-/** Writes the operator's choice into the draft, and answers what the server has of that project. */
+/** Writes the operator's choice into the draft, and returns what the server has of that project. */
 async function offerTakeOver(
   { context: { client }, target, dialogue }: Interview,
   { plainProjects = [], commit }: SurveyAnswer,
@@ -84,7 +87,10 @@ async function offerTakeOver(
   return declined('init-unrecognised', `Docker has no container of a project ${chosen.value}`, remedy);
 }
 
-/** A server often runs a file such as `compose.prod.yaml`, which Compose would not take by itself. */
+/**
+ * Uses the compose files that the old project runs. A server often runs a file such as `compose.prod.yaml`, which
+ * Compose would not take by itself.
+ */
 async function takeOldFiles(
   { context: { client, environment }, target, clone, dialogue }: Interview,
   project: FoundProjectFiles,
@@ -125,7 +131,7 @@ async function oldDotEnv(
   return answered(new Map([...variables.value].filter(([name, value]) => committed.value.get(name) !== value)));
 }
 
-/** Visitors keep their address, unless the options name another. */
+/** The route at the old website's address, so that visitors keep it unless the options name another. */
 export function oldAddress(
   old: OldProject,
   website: Website,

@@ -22,7 +22,10 @@ export interface Interview {
   readonly clone: ProjectClone | null;
 }
 
-/** Each answer can bring new needs to light, because Compose stops at the first required variable. */
+/**
+ * The most rounds of questions. Each answer can bring new needs to light, because Compose stops at the first required
+ * variable.
+ */
 const ROUNDS_LIMIT = 64;
 const VARIABLES_AT_ONCE = 256;
 const FILE_LIMIT_BYTES = 1_048_576;
@@ -114,7 +117,7 @@ export async function surveyWithValues(
   }
 }
 
-/** Answers whether it stored anything. */
+/** Asks for the unset variables, and stores the answers. Returns whether it stored anything. */
 async function giveVariables(
   interview: Interview,
   unset: SurveyAnswer['unsetVariables'],
@@ -148,7 +151,7 @@ async function giveVariables(
         'Run the command again, and type one.',
       );
     }
-    // Some programs tell an empty variable from an unset one.
+    // Do not store an empty answer, because some programs treat an empty variable differently from an unset one.
     if (value !== '' && isStorable(name, value)) typed.set(name, value);
   }
   for (const [name, value] of typed) known.set(name, value);
@@ -235,7 +238,7 @@ async function storeFiles(
       path,
       secrets.map((one) => one.name),
     );
-    // A secret cannot be empty.
+    // A secret cannot be empty, so an empty file is stored as an env file without variables.
     untracked.set(path, bytes.length === 0 ? { variables: [] } : { secret: name });
     if (bytes.length > 0) secrets.push({ name, value: bytes.toString('base64') });
     if (whole.includes(path))

@@ -6,7 +6,7 @@ import type { Dialogue } from './questions.ts';
 import type { SurveyAnswer } from './values.ts';
 
 export interface Website {
-  /** As the binding has it. */
+  /** The website's name, as the binding spells it. */
   readonly name: string;
   readonly choice: WebsiteChoice | undefined;
 }
@@ -19,7 +19,10 @@ const isWanted = ({ domain, port, containerPort, health, tcp }: ProjectOptions):
 
 const ofChoice = (choice: WebsiteChoice): Website => ({ name: `${choice.service}:${choice.port}`, choice });
 
-/** The image, or the running container, tells the port. Without `EXPOSE` it may be a worker, which has none. */
+/**
+ * Decides whether a lone Dockerfile is a website. The image, or the running container, tells the port. Without `EXPOSE`
+ * it may be a worker, which has none.
+ */
 export async function websiteOfDockerfile(
   dialogue: Dialogue,
   text: string,
@@ -107,7 +110,10 @@ export async function chooseWebsite(
   return answered(choice === undefined ? null : ofChoice(choice));
 }
 
-/** The route listens where the file publishes the website. A script, which nobody reads, opens nothing to the world. */
+/**
+ * The route listens where the file publishes the website. In a script the default is loopback, because nobody sees a
+ * warning there.
+ */
 export function routeOf(
   { choice }: Website,
   { port, domain, tcp }: ProjectOptions,

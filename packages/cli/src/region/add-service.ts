@@ -35,7 +35,7 @@ export async function askForMove(
 
 async function addToRegion(context: Context, service: string, options: FollowOptions): Promise<Answer<null>> {
   const { environment, client, json } = context;
-  // With --json, the command prints one document.
+  // Hide the deployments' output with --json, because the command must print only one document.
   const out = json ? { ...environment.out, write: () => undefined } : environment.out;
   const shown = { ...context, environment: json ? { ...environment, out } : environment };
   for (;;) {

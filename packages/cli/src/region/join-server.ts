@@ -50,7 +50,7 @@ async function setUpAndJoin(
   }
 }
 
-/** A firewall between the members would otherwise show only after a move, as failed requests. */
+/** Warns of members that cannot be reached. A firewall would otherwise show only after a move, as failed requests. */
 async function unreachedMembers(client: Client): Promise<readonly string[]> {
   const view = await client.region();
   if (!view.ok) return [];

@@ -24,7 +24,7 @@ export interface FurtherServerOptions {
   readonly update?: boolean;
   /** The caller's own steps, for the list that the user confirms. */
   readonly later?: readonly string[];
-  /** If the caller has surveyed the server already. */
+  /** The server's survey, if the caller has already made one. */
   readonly surveyed?: SurveyedServer;
   readonly yes?: boolean | undefined;
   readonly json?: boolean | undefined;
@@ -97,7 +97,7 @@ async function withUpdate<Plan extends InstallPlan & Pick<SshDestination, 'host'
   return upgrade.ok ? answered({ ...plan, command: upgrade.value.command }) : upgrade;
 }
 
-/** Runs a command with `--json` on a server that may have no fleet, and answers its document or its refusal. */
+/** Runs a command with `--json` on a server that may have no fleet, and returns its document or its refusal. */
 export async function runForJson<T>(
   environment: Environment,
   server: SshDestination,

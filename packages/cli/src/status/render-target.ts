@@ -1,3 +1,5 @@
+// Renders one service for `idunn status`.
+
 import type { Status, TargetStatus } from '@idunn/client';
 import { remedyFor } from '@idunn/client/words';
 import { isReasonToLeave } from '@idunn/install/adopt';
@@ -149,7 +151,7 @@ function downLines({ target, down, away, adoption, data }: TargetStatus, nowMs: 
   const why = down.reason === undefined ? '' : `: ${printable(down.reason)}`;
   const who = `by ${down.actor}, ${ago(down.since, nowMs)}${why}`;
   if (adoption !== undefined && adoption.phase !== 'adopted') return [`down    ${who}${last}`];
-  // After a restore, the head of the branch may be the commit that the operator has fled from.
+  // After a restore, suggest a commit, because the head of the branch may be the one that made the restore necessary.
   const ref = data?.startWith && data.startWith !== down.revision ? ` --ref ${data.startWith}` : '';
   const next = isReasonToLeave(down.reason ?? '')
     ? 'its data is out of date; to move in again, run idunn adopt for that unit'

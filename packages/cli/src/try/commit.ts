@@ -42,7 +42,7 @@ export async function routeOfCommits(
   return origin === (await recipesHere(await realpath(directory)))?.repository ? 'read' : 'origin';
 }
 
-/** Other people and pipelines see a push to the origin, so `--yes` makes none. */
+/** Offers to push to the origin. `--yes` never pushes, because other people and pipelines would see it. */
 export async function pushToOrigin(dialogue: Dialogue, git: RecipeGit, target: string): Promise<Answer<null>> {
   const count = await git.unpushed();
   const question = `${target} is deployed from its origin, which lacks ${plural(count, 'commit')}. Run git push?`;

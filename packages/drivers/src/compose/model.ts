@@ -54,7 +54,7 @@ export const modelSchema = z.looseObject({
   configs: byName(file).optional(),
 });
 
-/** It holds secrets, so it enters no plan, record, backup or log. */
+/** A project as Compose has resolved it. It holds secrets, so it enters no plan, record, backup or log. */
 export type ComposeModel = z.infer<typeof modelSchema>;
 export type ModelService = z.infer<typeof service>;
 export type ModelMount = z.infer<typeof mount>;

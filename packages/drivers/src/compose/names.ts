@@ -7,9 +7,9 @@ import type { ComposeContext } from './context.ts';
 export const LABEL = {
   fleet: 'idunn.compose.fleet',
   target: 'idunn.compose.target',
-  /** Only on a copy. */
+  /** This label is set only on a copy. */
   copy: 'idunn.compose.copy',
-  /** Compose's own. */
+  /** Compose sets these two labels itself. */
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
 } as const;
@@ -21,19 +21,19 @@ export interface ProjectPlacement {
   readonly name: string;
   /** Holds every volume and every mounted file. For the live project, it is the state's store. */
   readonly data: string;
-  /** Only root can enter it, and it is in memory. It holds the resolved model and the uploaded files. */
+  /** A directory in memory that only root can enter. It holds the resolved model and the uploaded files. */
   readonly privateDirectory: string;
   readonly isCopy: boolean;
 }
 
 type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 
-/** No fleet or target has `_` in its name, so that sign keeps the parts apart. */
+/** The Compose name of a live project. `_` is a safe separator, because no fleet or target has it in its name. */
 export const projectName = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string => `idunn_${fleet}_${target}`;
 
 /**
- * A build's containers get their labels from a Dockerfile, so a preview could make one pass for production's (I11).
- * The engine names those at random, as in `/eager_turing`.
+ * Whether a container belongs to a build. A build's containers get their labels from a Dockerfile, so a preview could
+ * make one pass for production's (I11). The engine names those at random, as in `/eager_turing`.
  */
 export const isOfBuild = (containerName: string): boolean => /^\/[a-z]+_[a-z]+\d?$/.test(containerName);
 

@@ -27,7 +27,7 @@ export type LoadProject = (
 
 export interface ProjectImage {
   readonly id: Digest;
-  /** As the compose file names it; `null` if it was built. */
+  /** The image's name in the compose file, or `null` if it was built. */
   readonly name: string | null;
   /** `REPOSITORY@sha256:…` of an image that was pulled. */
   readonly pulledAs: string | null;
@@ -47,7 +47,7 @@ export type EnsureImages = (
 export interface RunnableProject extends ProjectRelease, Omit<LoadedProject, 'model'> {
   readonly placement: ProjectPlacement;
   readonly images: Readonly<Record<string, ProjectImage>>;
-  /** With images by id, names and paths of the placement, no TCP ports, and no restart policy. */
+  /** The model that runs: with images by id, names and paths of the placement, no TCP ports, and no restart policy. */
   readonly model: ComposeModel;
   /** The model as it was written, for its restart policies. */
   readonly written: ComposeModel;
@@ -126,7 +126,7 @@ export type CopyProjectData = (
     readonly target: string;
     readonly state: StateContract;
     readonly destination: string;
-    /** A trial needs only each volume to be whole in itself. */
+    /** What the copy is for. A rehearsal (`trial`) needs each volume to be consistent only in itself. */
     readonly purpose: 'trial' | 'backup';
     readonly progress?: ReleaseProgress | undefined;
   },

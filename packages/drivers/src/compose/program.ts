@@ -66,7 +66,9 @@ export class Compose {
     return refused(refusal('compose-missing', `${needs}, and ${tooOld.join(', ') || 'this machine has none'}.`));
   }
 
-  /** Whether Compose is there with buildx. Without that, its newer versions use Docker's classic builder. */
+  /**
+   * Whether both Compose and buildx are installed. Without buildx, newer versions of Compose use the classic builder.
+   */
   async hasBuildx(): Promise<boolean> {
     const found = await Promise.all((await this.#candidates('docker-buildx')).map(isExecutable));
     return found.includes(true) && (await this.find()).ok;

@@ -13,7 +13,10 @@ export interface CommandPlace {
   readonly fleet: string | null;
 }
 
-/** Without a relay, the dashboard's own name leads to the server. Only a root fleet tells who logs in there. */
+/**
+ * Works out `--host` and `--fleet`. Without a relay, the dashboard's host name is the server's. The ssh user is known
+ * only for a root fleet.
+ */
 export function placeOf(relayed: string | null, hostname: string, directory: string = ROOT_FLEET): CommandPlace {
   const fleet = directory === ROOT_FLEET ? null : directory;
   const byName = LOOPBACK.test(hostname) ? null : `ssh://${fleet === null ? 'root' : 'USER'}@${hostname}`;

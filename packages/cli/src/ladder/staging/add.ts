@@ -52,7 +52,7 @@ async function prepare(
   options: AddStagingOptions,
 ): Promise<Answer<StagingResult>> {
   const { on, domain } = options;
-  // A misspelled service must not cost an installation.
+  // Check the service's name first, so that a typo does not install Idunn on another server.
   const known = await context.client.status(service);
   if (!known.ok) return known;
   const host = on !== undefined && /[@:]/.test(on) ? hostOf(on) : null;

@@ -11,7 +11,7 @@ const NEVER_SENT = new Set(['.git', '.ssh', '.gnupg', '.aws', SERVICES_FILE]);
 const LIMITS = { files: 20_000, bytes: 256 * 1_024 ** 2 };
 /** A writable directory with more files is not configuration. */
 const CONFIGURATION_FILES_LIMIT = 1_000;
-/** What databases, logs and a proxy's store of certificates are called. */
+/** Matches the usual file names of databases, logs and a proxy's certificate store. */
 const DATA_FILE =
   /\.(?:db3?|sqlite3?|rdb|aof|mdb|log)(?:-wal|-shm|-journal)?$|(?:^|\/)(?:PG_VERSION|ibdata1|WiredTiger|acme\.json)$/;
 
@@ -30,8 +30,9 @@ type Entry = readonly [path: string, status: Stats];
 export const isWithin = (path: string, top: string): boolean => top === '.' || `${path}/`.startsWith(`${top}/`);
 
 /**
- * `sent` are the paths of the last version. Configuration that was sent stays so when data appears in it, because the
- * server would otherwise delete its files. Throws if the folder cannot be read, or is too large.
+ * Collects the files to send. `sent` are the paths of the last version. Configuration that was sent stays so when data
+ * appears in it, because the server would otherwise delete its files. Throws if the folder cannot be read, or is too
+ * large.
  */
 export function collectFolder(top: string, project: FoundProjectFiles, sent: readonly string[]): FolderContents {
   const folder = new Folder(top, pathsOf(project));
@@ -100,14 +101,14 @@ function holdsData(folder: Folder, { path, isWritable, isConfiguration }: Folder
       if (DATA_FILE.test(file) || ++count > CONFIGURATION_FILES_LIMIT) return true;
     return false;
   } catch {
-    // What the user cannot read, a container has written.
+    // A path that the user cannot read was written by a container, so it counts as data.
     return true;
   }
 }
 
 class Folder {
   readonly #top: string;
-  /** The user has chosen these, so they may be links to anywhere. */
+  /** The files that the user has named. Unlike other files, they may be links to anywhere. */
   readonly #chosen: readonly string[];
 
   constructor(top: string, chosen: readonly string[]) {

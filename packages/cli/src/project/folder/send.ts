@@ -10,14 +10,14 @@ import { type Dialogue, stopped } from '../questions.ts';
 import { collectFolder, type FolderContents, isWithin } from './collect.ts';
 
 interface SendOptions {
-  /** For a plan, so that a later plain `up` does not deploy this version. */
+  /** Set when the files are sent only for a plan, so that a later plain `up` does not deploy this version. */
   readonly preview?: boolean;
   readonly dialogue: Dialogue | null;
   /** The files of `--compose`, in place of the binding's. Only they replace an edit in the page. */
   readonly named?: FoundProjectFiles;
 }
 
-/** Stores the files that the project uses of a folder as its next commit, unless they are unchanged. Answers that. */
+/** Sends the project's files as its next commit, unless they are unchanged. Returns the commit. */
 export async function sendFolder(
   { environment, client, json }: Context,
   target: string,
@@ -70,7 +70,10 @@ export async function sendFolder(
   return pushed.ok ? answered(commit) : pushed;
 }
 
-/** Nobody has chosen these files by committing them, and the compose file may be a stranger's. */
+/**
+ * What the user should confirm before files are sent. Nobody has chosen these files by committing them, and the compose
+ * file may be a stranger's.
+ */
 function doubtsAbout(
   { top }: ProjectClone,
   roots: FolderContents['roots'],

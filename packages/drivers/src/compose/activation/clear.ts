@@ -14,10 +14,10 @@ import { removeContainers, stopProject } from '../run/stop.ts';
 import type { ActivationContext } from './context.ts';
 import { type ActivationNote, ownsContainers, websiteContainerOf } from './notes.ts';
 
-/** Reading the next model is usually a look-up, because its trial has done it. */
+/** The time limit for reading the next version's model. Its rehearsal has usually cached it. */
 const PREPARE_MS = 60_000;
 
-/** `launch` is what ran last, if that is known. */
+/** Removes a target's containers, except those that `next` keeps. `launch` is what ran last, if that is known. */
 export async function clearContainers(
   context: ActivationContext,
   request: { readonly target: string; readonly graceMs: number; readonly launch?: LaunchContract },

@@ -5,11 +5,11 @@ import type { ActivationNotes, NotedAddress } from './notes.ts';
 
 /** The router's routes for a project's published TCP ports. */
 export interface PortRoutes {
-  /** Makes these the target's only such routes. A route that is held stays so until `open`. */
+  /** Makes these the target's only port routes. A route that holds connections keeps holding them until `open`. */
   prepare(target: string, ports: readonly (PublishedPort & { readonly host: string })[]): Promise<Outcome<unknown>>;
   /** Lets connections through to the container, also those that have waited. */
   open(target: string, port: PublishedPort & { readonly host: string }): Promise<Outcome<unknown>>;
-  /** New connections wait. */
+  /** Makes new connections to these ports wait. */
   hold(target: string, ports: readonly PublishedPort[]): Promise<void>;
   /** For a project that stops altogether: holds its routes if it is expected back, and otherwise removes them. */
   suspend(target: string): Promise<Outcome<unknown>>;

@@ -5,14 +5,14 @@ import { closureOf, policyRestarts } from '../run/services.ts';
 import type { RunningProject } from './notes.ts';
 
 export interface ObservedExit extends Pick<ProjectContainer, 'exitCode' | 'wasOutOfMemory'> {
-  /** Idunn saw it exit, and nobody had sent it a signal. */
+  /** Whether Idunn saw the container exit without anybody having sent it a signal. */
   readonly endedByItself: boolean;
   /** The same program has completed before. */
   readonly hasCompletedBefore: boolean;
   readonly restarts: number;
 }
 
-/** `left`: it has failed, and the file says not to restart it. */
+/** What to do about an exited container. `left` means that it failed, and the compose file says not to restart it. */
 export type ExitVerdict = 'completed' | 'left' | 'restart';
 
 export function verdictOn(
@@ -35,7 +35,7 @@ export function vitalContainers({ services, containers }: RunningProject): Runni
 
 export interface ContainerEnding {
   readonly service: string;
-  /** `undefined` if it has been removed. */
+  /** The container, or `undefined` if it has been removed. */
   readonly container: ProjectContainer | undefined;
 }
 

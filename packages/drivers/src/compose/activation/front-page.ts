@@ -1,14 +1,14 @@
-// Without a declared health path, `/` is only Idunn's guess. Some apps fail there until somebody has set them up, and
-// Compose serves them all the same.
+// Decides whether a start may go on although the website's `/` fails. Without a declared health path, `/` is only
+// Idunn's guess. Some apps fail there until somebody has set them up, and Compose serves them all the same.
 
 import type { HealthContract } from '@idunn/config';
 import type { Clock } from '@idunn/kernel';
 import type { ActivationHost } from './context.ts';
 import type { NotedAddress } from './notes.ts';
 
-/** An app may also answer so while its database starts. */
+/** How long a failing `/` is retried, because an app may also fail while its database starts. */
 const PATIENCE_MS = 10_000;
-/** The app's own error. A proxy that lacks its app answers 502, 503 or 504. */
+/** The status of an error in the app itself. A proxy that cannot reach its app answers 502, 503 or 504. */
 const OWN_ERROR = 500;
 
 export interface FrontPageHistory {
@@ -51,7 +51,7 @@ export class FrontPage {
     return true;
   }
 
-  /** `null` if `/` must work. */
+  /** The health check that also accepts status 500, or `null` if `/` must work. */
   #acceptingOwnError(): HealthContract | null {
     const [health, { hasFailed, isDeployment }] = [this.#health, this.#history];
     if (health.path !== null || health.kind !== 'attended' || health.probe.kind !== 'http') return null;

@@ -1,4 +1,4 @@
-// What Idunn knows about the activations of projects beyond what the engine shows.
+// What Idunn knows about the activations of projects beyond what the container engine shows.
 import { join } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import type { HealthContract } from '@idunn/config';
@@ -35,7 +35,7 @@ export interface ContainerEnd {
   readonly wasOutOfMemory: boolean;
 }
 
-/** It holds no secret. */
+/** What Idunn stores about one activation of a project. It holds no secret. */
 export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release' | 'launch'> {
   readonly schema: 'idunn.project-activation/v1';
   readonly activation: string;
@@ -51,7 +51,7 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly running?: RunningProject;
   /** Why the start failed. */
   readonly failure?: string;
-  /** Of the container that made it fail or end. */
+  /** The exit of the container that made the activation fail or end. */
   readonly end?: ContainerEnd;
 }
 
@@ -76,7 +76,9 @@ export const storedNote = (runtime: string, activation: string): ActivationNote 
 export const storedNotes = async (runtime: string): Promise<readonly ActivationNote[]> =>
   (await keptNames(runtime)).flatMap((name) => noteIn(filesNamed(runtime, name).own) ?? []);
 
-/** The notes lie in the activations' directories. A reboot takes them, as it ends the containers. */
+/**
+ * Stores each note in its activation's runtime directory. A reboot ends the containers, and usually deletes the notes.
+ */
 export class ActivationNotes {
   readonly #runtime: string;
   readonly #known = new Map<string, ActivationNote>();
@@ -89,7 +91,7 @@ export class ActivationNotes {
 
   async load(bootId: string): Promise<void> {
     for (const note of await storedNotes(this.#runtime)) {
-      // A runtime directory on a disk outlasts a reboot.
+      // A runtime directory on a disk survives a reboot, so a note from an earlier boot counts as ended.
       this.#known.set(note.activation, note.bootId !== bootId && isAlive(note) ? { ...note, phase: 'ended' } : note);
     }
   }

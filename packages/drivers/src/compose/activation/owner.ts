@@ -1,4 +1,4 @@
-// The work of an activation whose gate is open: it starts the project, and then keeps it running.
+// Starts a Compose project once its activation has the lease, and then keeps it running.
 import { appendFile } from 'node:fs/promises';
 import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
@@ -26,7 +26,7 @@ import { type ActivationNote, type RunningProject, websiteContainerOf } from './
 import { Restarts } from './restarts.ts';
 
 const UNREACHABLE_MS = 1_000;
-/** The events tell of an exit, so this is only a safeguard. */
+/** How often a leaving activation is polled. Docker's events report each exit, so this is only a safeguard. */
 const LEAVING_LOOK_MS = 30_000;
 /** How long the connections to a published port wait for its container to listen. */
 const PORT_WAIT = { limitMs: 45_000, lookMs: 50 } as const;
@@ -60,13 +60,13 @@ export class ActivationOwner {
       .finally(() => this.#feed[Symbol.dispose]());
   }
 
-  /** Resolves once it changes no container any more. */
+  /** Stops this owner's work. Resolves once it no longer changes any container. */
   letGo(): Promise<void> {
     this.#ended.abort();
     return this.#work;
   }
 
-  /** Asks the engine now, and ends the activation if its containers have. */
+  /** Reads the containers now, and ends the activation if they have ended. */
   async check(): Promise<Outcome<unknown>> {
     if (this.#restarts === null) return ok('starting');
     const found = await containersOf(this.#context.compose, this.#placement.name);
@@ -124,7 +124,7 @@ export class ActivationOwner {
     };
     const started = await startFollowing(compose, { project: project.value, orders, feed, signal, overlap });
     if (!started.ok) return started;
-    // A full disk must not fail the way back.
+    // Ignore a failure to renew the log, because a full disk must not prevent the return to the old version.
     if (overlap.own !== undefined) await renewLog(compose, target, overlap.own).catch(() => null);
     const { services, containers, website, warnings } = started.value;
     await updateLedger(this.#placement, (ledger) => ({ ...ledger, hasFrontPageFailed: page.failure !== null }));

@@ -15,13 +15,15 @@ import type { RunningProject } from './notes.ts';
 const RESTART_MS = { first: 250, longest: 60_000 } as const;
 /** As in Docker, a run of this length resets the back-off. */
 const LONG_RUN_MS = 10_000;
-/** A container that ends with 0 after a longer run is a worker that has had enough, and a restart must start it. */
+/**
+ * The longest run of a one-off container. One that exits with 0 later is a worker, which a restart must start again.
+ */
 const ONE_OFF_MS = 15 * 60_000;
-/** The events tell of every change, so this is only a safeguard. */
+/** How often the containers are polled. Docker's events report every change, so this is only a safeguard. */
 const LOOK_AGAIN_MS = 30_000;
 
 interface Exited {
-  /** The run that has ended. */
+  /** The start time of the run that has ended. */
   readonly startedAtMs: number;
   readonly verdict: ExitVerdict;
   /** The restarts since its last long run. */
@@ -104,7 +106,7 @@ export class Restarts {
     this.#context.warn(`${service.name} was not restarted: ${started.refusal.reason}`, this.#placement.target);
   }
 
-  /** A deployment is not blamed for these. */
+  /** Records which services fail now, so that the next deployment is not blamed for them. */
   #noteFailing(found: readonly ProjectContainer[]): Promise<void> {
     const isFailing = (container: ProjectContainer, wasFailing: boolean): boolean => {
       const { id, isRunning, health, exitCode, startedAtMs } = container;
@@ -121,7 +123,10 @@ export class Restarts {
     });
   }
 
-  /** The ledger only makes later starts wiser, so a full disk must not keep a container down. */
+  /**
+   * Updates the ledger, and ignores a failure. It only informs later starts, so a full disk must not keep a container
+   * down.
+   */
   async #update(change: Parameters<typeof updateLedger>[1]): Promise<void> {
     await updateLedger(this.#placement, change).catch(() => null);
   }

@@ -25,9 +25,9 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
   /** Opens the gate, and returns at once. The start goes on in the background, also under the next daemon. */
   readonly grant: (activation: string, epoch: number, overlaps: boolean) => Promise<Outcome<'open'>>;
   readonly stopKept: (target: string, graceMs: number, next?: NextLaunch) => Promise<StopAnswer>;
-  /** What its start waits for. */
+  /** What an activation's start waits for. */
   readonly awaited: (activation: string) => string | null;
-  /** Whether this daemon is stopping it right now. */
+  /** Whether this daemon is stopping the activation right now. */
   readonly isBeingStopped: (activation: string) => boolean;
 }
 
@@ -50,7 +50,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   const owners = new Map<string, ActivationOwner>();
   const [watched, beingStopped] = [new Set<string>(), new Set<string>()];
   const listeners: ((event: WorkloadEvent) => void)[] = [];
-  /** By target. Only one grant or stop changes its containers at a time. */
+  /** One queue for each target, so that only one grant or stop changes its containers at a time. */
   const turns = new Turns();
   let isClosed = false;
 
@@ -60,14 +60,14 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   }
   notes.onChange(tellIfEnded);
 
-  /** Takes up the work of an earlier daemon. */
+  /** Returns an activation's owner, and creates it if needed. That also resumes the work of an earlier daemon. */
   function ownerOf(note: ActivationNote | null): ActivationOwner | undefined {
     if (isClosed || note === null || !['starting', 'running', 'leaving'].includes(note.phase)) return undefined;
     if (!owners.has(note.activation)) owners.set(note.activation, new ActivationOwner(context, note));
     return owners.get(note.activation);
   }
 
-  /** Without a note, a reboot or the retirement has ended the activation. */
+  /** Finds out whether an activation is alive. If it has no note, a reboot or its retirement has ended it. */
   async function living(target: string, activation: string): Promise<Evidence<ActivationNote>> {
     const checked = await ownerOf(notes.of(activation))?.check();
     const note = notes.of(activation);
@@ -93,7 +93,8 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   /** Ends the work of an activation's phase, and begins that of the next. */
   async function move(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
     const { activation, phase } = note;
-    // Without an owner, a call during the change would make one for the old phase.
+    // Keep the stopped owner until the note has changed. Otherwise a concurrent call would create one for the old
+    // phase.
     await ownerOf(note)?.letGo();
     await notes.change(activation, [phase], next);
     owners.delete(activation);

@@ -15,7 +15,7 @@ import { type Freezable, processesOf } from './freezer.ts';
 
 const COMMAND = ['pg_basebackup', '--pgdata=-', '--format=tar', '--wal-method=fetch', '--checkpoint=fast', '-w'];
 const [HEADER_BYTES, STDOUT] = [8, 1];
-/** The end of its error output that is kept, in characters. */
+/** How many characters are kept from the end of the server's error output. */
 const ERROR_LIMIT = 300;
 const inspected = z.object({ Config: z.object({ Env: z.array(z.string()).nullish(), User: z.string().nullish() }) });
 
@@ -24,7 +24,7 @@ export interface BaseBackupOrders extends BlockWatch {
   readonly containers: readonly Freezable[];
   readonly from: string;
   readonly to: string;
-  /** The server's data directory, relative to both. */
+  /** The server's data directory, relative to both `from` and `to`. */
   readonly path: string;
 }
 
@@ -52,7 +52,7 @@ export async function takeBaseBackup(orders: BaseBackupOrders): Promise<void> {
   );
   const copy = join(orders.to, path);
   const errors = { text: '' };
-  // A checkpoint may be silent for long. The limit is that of the whole copy.
+  // This call has no timeout, because a checkpoint may print nothing for long. The limit on the whole copy applies.
   const start: Call = { method: 'POST', path: `/exec/${Id}/start`, body: {}, signal: new AbortController().signal };
   const read = await call(socket, start, (answer) => unpack(outputOf(answer, errors), copy, live.status, orders));
   const { ExitCode } = await ask(
@@ -92,7 +92,10 @@ async function* outputOf(answer: IncomingMessage, errors: { text: string }): Asy
   }
 }
 
-/** The archive comes from a container, so it may hold only files and directories, and nothing outside `copy`. */
+/**
+ * Unpacks the base backup. The archive comes from a container, so it may hold only files and directories, and nothing
+ * outside `copy`.
+ */
 async function unpack(
   archive: AsyncIterable<Uint8Array>,
   copy: string,

@@ -1,15 +1,18 @@
-// How long a freeze may take, and what is done to stay within that.
+// Decides how long containers may be frozen for a copy of their data, and how the copy stays within that time.
 
 export const FREEZE_BUDGET_MS = 1_000;
 /** A pass that takes less than this leaves nothing to gain from another. */
 const SHORT_PASS_MS = 200;
 const PASSES_LIMIT = 5;
-/** A smaller server is quick to compare. If its pass was slow, the machine was busy, and its own copy would be too. */
+/**
+ * Only a server of at least this size copies itself. A smaller one is quick to compare: if its pass was slow, the
+ * machine was busy, and its own copy would be slow too.
+ */
 const LARGE_SERVER_BYTES = 128 * 1_024 ** 2;
 
 /** What a pass spent on the data directory of a running PostgreSQL. */
 export interface ServerCost {
-  /** Relative to the project's data. */
+  /** The server's data directory, relative to the project's data. */
   readonly path: string;
   readonly tookMs: number;
   readonly readBytes: number;

@@ -3,7 +3,10 @@ import { dataDirectory, projectDirectory } from '../names.ts';
 import type { CopyProjectData } from '../ports.ts';
 import { ProjectDataCopy } from './project-copy.ts';
 
-/** Each purpose has one index. It knows its copy by the inodes, so it does no harm to another destination. */
+/**
+ * Copies a project's live data. Each purpose has one index of copied files. The index identifies its copy by inodes, so
+ * it does no harm when the destination changes.
+ */
 export const copyProjectData: CopyProjectData = (
   context,
   { target, state, destination, purpose, progress },

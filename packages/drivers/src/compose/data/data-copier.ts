@@ -43,7 +43,7 @@ function onChunk(readBytes: number, growsBytes: number): void {
   counted.readBytes += readBytes;
   counted.grownBytes += growsBytes;
   if (++counted.calls % CHECK_EVERY !== 0) return;
-  // The next daemon may write to the same copy. This also ends a freeze at once (C3).
+  // Exit if the daemon has died, because the next one may write to the same copy. This also ends a freeze (C3).
   if (process.ppid !== orders.daemon) process.exit(1);
   if (counted.grownBytes > 0 && freeBytesAt(dirname(to)) < SPARE_BYTES)
     throw Object.assign(new Error('the disk is nearly full'), { code: 'ENOSPC' });
@@ -91,7 +91,7 @@ async function finish({ limitMs, checksCopy, isNear }: CopierStep & { kind: 'fin
     // The containers wait for this pass, so it is no longer background work.
     setPriority(0);
   } catch {
-    // Without the right to do so, the freeze only takes longer on a busy machine.
+    // Without the right to raise the priority, the freeze only takes longer on a busy machine.
   }
   const { result, ...end } = await whileFrozen({ socket, containers, limitMs }, () => pass(false));
   return { ...result, ...end };

@@ -13,10 +13,10 @@ const attempt = (act: () => unknown): void => {
   try {
     act();
   } catch {
-    // Nothing may keep this process from thawing.
+    // Ignore the error, because nothing may keep this process from thawing the containers.
   }
 };
-// Background work is killed first when memory runs out, and this process has inherited that.
+// Undo the inherited OOM score of background work, so that the kernel does not kill this process first.
 attempt(() => writeFileSync('/proc/self/oom_score_adj', '0'));
 attempt(() => writeFileSync('/proc/self/oom_score_adj', '-900'));
 
@@ -33,7 +33,7 @@ if (line !== undefined) {
     const isAccepted = (await freeze(containers)).every(Boolean);
     while (!containers.every(hasStopped) && performance.now() - beganMs < STOP_MS) {
       await sleep(1);
-      // The first version of control groups tries again only when it is asked again.
+      // Repeat the request, because cgroup v1 does not retry an incomplete freeze by itself.
       await freeze(containers.filter((one) => !hasStopped(one)));
     }
     const haveStopped = isAccepted && containers.every(hasStopped);

@@ -10,7 +10,7 @@ export interface Freezable {
   readonly id: string;
   readonly service: string;
   readonly pid: number;
-  /** The file that freezes its control group; `null` if this process cannot see one. */
+  /** The file that freezes the container's control group; `null` if this process cannot see one. */
   readonly control: string | null;
 }
 
@@ -32,7 +32,9 @@ export function controlsIn(memberships: string, id: string): readonly string[] {
 export const controlOf = (pid: number, id: string): string | null =>
   controlsIn(readOrEmpty(`/proc/${pid}/cgroup`), id).find(existsSync) ?? null;
 
-/** Returns false if the container may not be in that state. One that has ended counts as either. */
+/**
+ * Freezes or thaws a container. Returns false if that may have failed. A container that has ended counts as a success.
+ */
 export async function setFrozen(socket: string, { id, control }: Freezable, isFrozen: boolean): Promise<boolean> {
   if (control === null) {
     const { call, textOf } = await import('../../runtime/containers/http.ts');
@@ -48,7 +50,7 @@ export async function setFrozen(socket: string, { id, control }: Freezable, isFr
   }
 }
 
-/** A process in the middle of a system call may take a moment to stop. */
+/** Whether a container's freeze is complete. A process in the middle of a system call may take a moment to stop. */
 export function hasStopped({ control }: Freezable): boolean {
   if (control === null || !existsSync(control)) return true;
   if (control.endsWith(V1_SWITCH)) return readOrEmpty(control).trim() === 'FROZEN';
@@ -80,7 +82,7 @@ export const writableInodesIn = (maps: string): readonly number[] =>
 export const mappedInodes = (containers: readonly Freezable[]): ReadonlySet<number> =>
   new Set(containers.flatMap(processesOf).flatMap((pid) => writableInodesIn(readOrEmpty(`/proc/${pid}/maps`))));
 
-/** A process or a group may end at any time. */
+/** Reads a kernel file, or returns an empty text, because a process or a control group may end at any time. */
 function readOrEmpty(file: string): string {
   try {
     return readFileSync(file, 'latin1');

@@ -1,3 +1,5 @@
+// What the daemon tells the copier process, and what that process answers.
+
 import { dirname } from 'node:path';
 import { type CopyContext, type Failed, runProgram } from '@idunn/kernel/helper';
 import { makeDirectory } from '@idunn/system/files';
@@ -16,24 +18,24 @@ export interface MirrorPaths {
 export interface CopierSetting extends MirrorPaths {
   readonly socket: string;
   readonly containers: readonly Freezable[];
-  /** The copier ends when this process is no longer its parent. */
+  /** The daemon's pid. The copier exits when the daemon is no longer its parent. */
   readonly daemon: number;
   /** The copy must survive a power cut. */
   readonly isDurable?: boolean;
 }
 
 export type CopierStep =
-  /** Passes while the containers run, until little is left. */
+  /** Copies in repeated passes while the containers run, until little is left to copy. */
   | { readonly kind: 'approach' }
-  /** One more such pass, unless the copy `isNear`. Then one in a freeze, unless nothing has changed. */
+  /** Runs one more live pass, unless the copy `isNear`. Then runs a pass in a freeze, unless nothing has changed. */
   | { readonly kind: 'finish'; readonly limitMs: number; readonly checksCopy: boolean; readonly isNear: boolean }
   | { readonly kind: 'base-backup'; readonly path: string }
-  /** Changes nothing. */
+  /** Checks whether the copy is current, and changes nothing. */
   | { readonly kind: 'compare' };
 
 export interface CopiedPass extends PassCost {
   readonly kind: 'copied';
-  /** The copy is of one instant. */
+  /** Whether the copy is consistent: it shows all the data as it was at one instant. */
   readonly isWhole: boolean;
   readonly frozenMs: number;
   readonly entries: number;

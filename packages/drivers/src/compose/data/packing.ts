@@ -37,11 +37,11 @@ import { snapshotRoot } from './snapshot-place.ts';
 
 const jobSchema = z.object({
   target: z.string(),
-  /** The transaction or the grant that took it. */
+  /** The transaction or the grant that took the backup. */
   takenBy: z.string(),
   file: z.string(),
   stateRoot: z.string(),
-  /** Has the layout of a state root: the snapshot, or the data that a restore has set aside. */
+  /** The directory to pack, laid out like a state root: the snapshot, or the data that a restore has set aside. */
   copy: z.string(),
 });
 export type PackingJob = z.infer<typeof jobSchema>;
@@ -55,21 +55,21 @@ const jobFile = (context: ComposeContext, { target, file }: PackingJob): string 
 
 export const holdsSnapshot = ({ copy, stateRoot }: PackingJob): boolean => copy === snapshotRoot({ root: stateRoot });
 
-/** Oldest first. */
+/** Lists a target's backups that wait to be packed, oldest first. */
 export async function packingJobs(context: ComposeContext, target: string): Promise<readonly PackingJob[]> {
   const names = (await namesIn(jobsIn(context, target))).filter((name) => name.endsWith('.json')).toSorted();
   const texts = await Promise.all(names.map((name) => readIfThere(join(jobsIn(context, target), name))));
   return texts.flatMap((text) => jobSchema.safeParse(parseJsonOrNull(text ?? '')).data ?? []);
 }
 
-/** Makes the backup and its job durable. The copy must be so already. */
+/** Lists a backup before it is packed, and syncs it and its job to disk. The copy must be synced already. */
 export async function listUnpacked(
   context: ComposeContext,
   { directory, ...order }: Omit<PackingJob, 'file' | 'target'> & { readonly directory: string },
   facts: UnpackedFacts,
 ): Promise<BackupFile> {
   const job = { ...order, target: facts.target, file: inParts(join(directory, fileNameOf(facts))) };
-  // No list of parts has this digest, so a reader that does not pack it first finds it damaged, and never empty.
+  // This digest matches no list of parts. So a reader that skips the packing sees a damaged backup, never an empty one.
   const digest = digestBytes(JSON.stringify([job, facts]));
   const manifest: BackupManifest = { ...facts, project: { ...facts.project, unpackedDigest: digest }, digest };
   const draft = join(directory, `.${facts.fleet}_${facts.target}.partial`);

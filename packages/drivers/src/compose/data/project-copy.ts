@@ -16,7 +16,9 @@ import { runningContainers, withThaw } from './thaw.ts';
 const STEP_LIMIT_MS = 6 * 3_600_000;
 /** How often a freeze is tried before a copy that is not of one instant is accepted. */
 const FREEZES_LIMIT = 2;
-/** Nothing is known of the cost of a snapshot, and the route is held anyway. */
+/**
+ * The assumed duration of a snapshot's freeze. Nothing was measured, and the router holds requests meanwhile anyway.
+ */
 const SNAPSHOT_EXPECTED_MS = 15_000;
 
 /** One freeze of a project at a time, or the end of one would thaw the other. */
@@ -98,7 +100,7 @@ export class ProjectDataCopy {
     return this.#finish(SNAPSHOT_EXPECTED_MS, { checksCopy: false, isNear: true });
   }
 
-  /** In doubt, false. */
+  /** Whether the copy still equals the live data. Returns false if that is not certain. */
   async isCurrent(): Promise<boolean> {
     return (await this.#run({ kind: 'compare' }, await this.#containers())).kind === 'same';
   }
@@ -130,7 +132,7 @@ export class ProjectDataCopy {
     return { bytes, entries, frozenMs, notes: [...this.#notes, ...flaws], wasLive: containers.length > 0 };
   }
 
-  /** Data must be backed up even while the engine is down. `#finish` says what that means. */
+  /** The running containers, or none if Docker does not answer. The backup then goes on, and `#finish` reports it. */
   async #containers(): Promise<readonly Freezable[]> {
     const found = await runningContainers(this.#context, this.#request.target, this.#request.project);
     return found.ok ? found.value : [];

@@ -17,7 +17,9 @@ export function notCopied({ target, to }: { target: string; to: string }, answer
   return refused(refusal('backup-no-space', reason, { remedy: MORE_ROOM }));
 }
 
-/** An undo copies the snapshot back beside the data that it replaces, by way of these directories. */
+/**
+ * Refuses if one of these directories lacks room for an undo, which copies the snapshot beside the data it replaces.
+ */
 export function whyNoRoomForUndo(directories: readonly string[], roomBytes: number): Refusal | null {
   const tight = directories.find((directory) => freeBytesAt(directory) < roomBytes + SPARE_BYTES);
   if (tight === undefined || mayShareBlocks(directories)) return null;

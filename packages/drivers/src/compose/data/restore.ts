@@ -20,11 +20,12 @@ export async function replaceProjectData(
   const { context, backup } = store.deps;
   const { id, plan } = request;
   const [{ target }, state] = [plan, stateOf(plan)];
-  // A container that stayed would go on writing to the data that is set aside.
+  // Stop every container, or one would go on writing to the data that is set aside.
   const stopped = await stopProject(context, livePlacement(context, target, state), {
     graceMs: plan.deadlines.stopMs,
   });
-  // That code makes the engine try again. A project that never ran here has no container to wait for.
+  // The code `restore-unfinished` makes the engine try again. A project that never ran here has no container to wait
+  // for.
   if (!stopped.ok && isThere(projectDirectory(context, target)))
     return refused({ ...stopped.refusal, code: 'restore-unfinished' });
   const replaced = await backup.replace({ ...request, quickly: fromPlainCopy(store, request, signal) }, signal);

@@ -27,7 +27,10 @@ export function mayShareBlocks(directories: readonly string[]): boolean {
   return types.size === 1 && SHARING_TYPES.some((type) => types.has(type));
 }
 
-/** Measures both trees, so it is for a copy without an index. Any other copy stops before the disk is full. */
+/**
+ * Checks that a copy fits on the disk. This measures both trees, so it is only for a copy without an index. Any other
+ * copy stops by itself before the disk is full.
+ */
 export function whyNoRoom({ from, to }: MirrorPaths): NoSpace | null {
   if (mayShareBlocks([from, dirname(to)])) return null;
   const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + SPARE_BYTES, freeBytesAt(dirname(to))];

@@ -8,7 +8,7 @@ import type { MirrorPaths } from './orders.ts';
 
 type Rooted = Pick<StateContract, 'root'>;
 
-/** It has the layout of a state root. */
+/** The directory of a project's snapshot. It has the layout of a state root. */
 export const snapshotRoot = ({ root }: Rooted): string => join(root, `${OWN_FILES}snapshot`);
 
 export const snapshotPaths = (state: Rooted): MirrorPaths => ({

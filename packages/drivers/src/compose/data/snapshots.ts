@@ -116,7 +116,9 @@ export class ProjectSnapshots {
     }).catch((error: unknown) => unknown(messageOf(error)));
   }
 
-  /** The snapshot is the grant's only while its backup waits to be packed. */
+  /**
+   * Whether the data still equals the grant's snapshot. The snapshot is the grant's only until its backup is packed.
+   */
   isUnchanged({ id, plan }: MigrationGrant): Promise<boolean> {
     const [{ context, backup }, state] = [this.#store.deps, stateOf(plan)];
     const copy = new ProjectDataCopy(

@@ -1,4 +1,5 @@
-// The backups of a project. All of them are packed from its snapshot, which only work in the state's turn may touch.
+// The backups of a project. All of them are packed from its snapshot, which may be touched only while holding the
+// state's turn.
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
@@ -61,7 +62,7 @@ export class ProjectStore {
     return ok(new ProjectDataCopy(context, { target, ...snapshotPaths(state), ...how }, signal));
   }
 
-  /** Packs a target's backups that wait for it. It refuses only if `needed` is one that failed. */
+  /** Packs a target's waiting backups. Returns a refusal only if packing the backup `needed` fails. */
   async packWaiting(target: string, signal: AbortSignal, needed?: string): Promise<Outcome<unknown>> {
     for (const job of await packingJobs(this.deps.context, target)) {
       if (needed !== undefined && job.file !== needed) continue;
@@ -72,7 +73,7 @@ export class ProjectStore {
     return ok(null);
   }
 
-  /** Packs in the background what a transaction has left, or without one, what any has. Never rejects. */
+  /** Packs in the background the backups of one transaction, or of all if none is named. Never rejects. */
   async packLater(transaction?: string): Promise<void> {
     const { context } = this.deps;
     try {
@@ -86,7 +87,7 @@ export class ProjectStore {
     }
   }
 
-  /** For a project that is removed. Its backups stay, so they are packed first. */
+  /** Deletes the snapshot of a removed project. Its backups stay, so they are packed first. */
   async dropSnapshot(target: string, state: Pick<StateContract, 'root'>): Promise<void> {
     const { context, backup } = this.deps;
     await this.packWaiting(target, this.#closed.signal);

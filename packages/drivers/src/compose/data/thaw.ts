@@ -1,4 +1,5 @@
-// The daemon's side of C3. It notes the containers before each freeze, so that it or its successor can thaw them.
+// Makes sure that no container stays frozen (C3). The daemon notes the containers before each freeze, so that it or the
+// next daemon can thaw them.
 import { join } from 'node:path';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
@@ -8,7 +9,7 @@ import { controlOf, type Freezable, thawAll } from './freezer.ts';
 
 type Machine = Pick<ComposeContext, 'fleet' | 'directories' | 'engine'>;
 
-/** It need not survive a reboot, because no freeze does. */
+/** The directory with the notes on frozen containers. It need not survive a reboot, because no freeze does. */
 const notesIn = ({ directories }: Machine): string => join(directories.runtime, 'frozen');
 
 /** The live containers that run now. One that a person has paused is left alone. */

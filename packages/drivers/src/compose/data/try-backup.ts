@@ -1,4 +1,4 @@
-// The trial of a project's backup. Idunn knows none of its databases, so only a start on the data proves it.
+// The test restore of a project's backup. Idunn knows none of its databases, so only a start on the data proves it.
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { subcodeOf } from '@idunn/kernel/messages';
 import { type BackupManifest, backupAt, isObstacle, runArchiver, stateOf } from '@idunn/stores';
@@ -43,7 +43,7 @@ export async function tryProjectBackup(
   return tried.ok ? tried : unloaded(file, about, tried.refusal);
 }
 
-/** A refusal says nothing about the backup. */
+/** Starts the project on a backup's data, and judges the backup. A refusal means that it could not be tested. */
 async function judge(
   context: ComposeContext,
   { plan, release }: BackupTrialRequest,

@@ -1,3 +1,5 @@
+// Pulls and builds the images of a Compose project.
+
 import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
@@ -113,8 +115,9 @@ async function buildAll(
 }
 
 /**
- * BuildKit takes a base from the engine if it is there, and otherwise asks the registry. Its own `--pull` would leave
- * the engine's name on the old image, so the next build would go back to that.
+ * Pulls newer versions of the base images that the engine has. BuildKit takes a base from the engine if it is there,
+ * and otherwise asks the registry. Its own `--pull` would leave the engine's name on the old image, so the next build
+ * would go back to that.
  */
 async function renewBases(work: ProjectBuild, names: readonly string[]): Promise<void> {
   for (const name of new Set(names)) {

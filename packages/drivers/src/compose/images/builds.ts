@@ -7,7 +7,7 @@ import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 
 const IMAGE_CONTEXT = 'docker-image://';
 const SERVICE_CONTEXT = 'service:';
-/** One build can take all memory of a small machine. */
+/** The cores and memory that each parallel build needs. One build can take all the memory of a small machine. */
 const FOR_ONE_BUILD = { cores: 2, memoryBytes: 4 * 1_024 ** 3 } as const;
 
 const sectionSchema = z.looseObject({
@@ -66,7 +66,7 @@ export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
   const services = Object.entries(model.services).toSorted(([left], [right]) => (left < right ? -1 : 1));
   for (const [name, service] of services) {
     if (service.build === undefined) continue;
-    // Its own tags could replace another project's image. Only this machine's platform is needed.
+    // Drop the build's own tags, which could replace another project's image. Only this machine's platform is needed.
     const { tags: _tags, platforms: _platforms, provenance: _provenance, sbom: _sbom, ...rest } = service.build;
     const [section, platform] = [sectionSchema.parse(rest), textAt(service, 'platform')];
     const key = digestBytes(JSON.stringify([section, platform]));
@@ -145,7 +145,7 @@ export function serviceFor(
     ...section,
     ...(own.length > 0 && { additional_contexts: { ...section.additional_contexts, ...Object.fromEntries(own) } }),
     ...(clearsCache && { no_cache: true }),
-    // No registry has the image of another service.
+    // Do not pull, because no registry has the image that another service builds.
     ...(own.length > 0 && { pull: false }),
     ...(platform !== undefined && { platforms: [platform] }),
   };

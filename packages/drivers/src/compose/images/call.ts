@@ -1,3 +1,5 @@
+// Runs `compose build` and `compose pull`, and finds the error in their output.
+
 import { join } from 'node:path';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -14,7 +16,7 @@ const LAYER_PROGRESS = /^\s*[0-9a-f]{12} (?:Pulling fs layer|Waiting|Download|Ve
 
 const VARIABLES = {
   DOCKER_BUILDKIT: '1',
-  // Another builder could not see the engine's images.
+  // Use the default builder, because no other can see the engine's images.
   BUILDX_BUILDER: 'default',
   // An attestation holds the time of its build, so it would change the image's id.
   BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
@@ -77,7 +79,10 @@ export async function callCompose(
   return refused(refusal('image-unavailable', errorOf(redact(`${ended.value.stdout}\n${ended.value.stderr}`))));
 }
 
-/** Compose's last line says which command failed. The output of that command, which BuildKit repeats, says why. */
+/**
+ * Extracts the error of a failed build. Compose's last line says which command failed. The output of that command,
+ * which BuildKit repeats, says why.
+ */
 export function errorOf(output: string): string {
   const lines = output.split(/\r?\n/).filter((one) => one.trim() !== '');
   const last = lines.findLast((one) => /failed to solve|^\s*error\b/i.test(one)) ?? lines.at(-1);

@@ -1,4 +1,4 @@
-// The engine's calls about images.
+// The calls of Docker's API that deal with images.
 import type { Readable } from 'node:stream';
 import { type Digest, digestJson, isDigest, type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';

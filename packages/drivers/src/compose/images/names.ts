@@ -10,13 +10,13 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 /** A tag has at most 128 characters. */
 const SERVICE_LIMIT = 120;
 
-/** A part of an image's name cannot end with a dash. No fleet or target has `_` in its name. */
+/** Encodes trailing dashes, which an image's name may not have. The `_` cannot clash: no fleet or target has one. */
 const part = (name: string): string => name.replace(/-+(?=_|$)/g, (dashes) => `_${dashes.length}`);
 
 export const repositoryOf = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string =>
   `localhost/idunn-compose/${part(fleet)}/${part(target)}`;
 
-/** Every image that a target uses has this name. The engine deletes an image only with its last name. */
+/** The tag that keeps an image in the engine while a target uses it. The engine deletes an image with its last tag. */
 export const heldName = (repository: string, id: Digest): string => `${repository}:${hexOf(id)}`;
 
 /** The name that Compose gives a service's newest build. */

@@ -34,7 +34,7 @@ export async function newerImages(
 
 /**
  * Pulls an image, and then moves the engine's tag back. Otherwise the next deployment of any project would take an
- * image that may just have failed its test restore.
+ * image that may just have failed its rehearsal.
  */
 async function pullAside(work: ImageWork, wanted: WantedImage, liveId: Digest): Promise<Outcome<EngineImage>> {
   const { engine } = work.context;

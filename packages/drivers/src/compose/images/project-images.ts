@@ -82,7 +82,7 @@ export class ProjectImages {
     return refused(refusal('image-unavailable', `Idunn has no copy of the image ${id} of ${target}.`, { remedy }));
   }
 
-  /** Only an image with the sealed id counts (I2). */
+  /** Loads an image archive into the engine. Succeeds only if the image has the sealed id (I2). */
   async load(id: Digest, archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Outcome<unknown>> {
     const { engine } = this.#context;
     const loaded = await loadImage(engine, Readable.from(archive, { objectMode: false }), signal);
@@ -138,7 +138,7 @@ export class ProjectImages {
     const unused = listed.value.filter(({ Id }) => images.every(({ id }) => id !== Id));
     let isClear = images.length === 0;
     for (const name of unused.flatMap(({ RepoTags }) => RepoTags).filter((one) => one.startsWith(`${repository}:`))) {
-      // A seal is waiting.
+      // Stop the cleanup early, because a new build is waiting for it.
       if (this.#sealing.length > 0 && images.length > 0) return;
       isClear = (await removeImage(engine, name)).ok && isClear;
     }
@@ -147,7 +147,7 @@ export class ProjectImages {
     if (this.#copying?.target === target) this.#copying.stop.abort();
   }
 
-  /** An image that Idunn pulled stays while it has a name or a container of somebody else. */
+  /** Removes an image that Idunn pulled, unless somebody else has tagged it or a container uses it. */
   async #removePulled(id: Digest): Promise<void> {
     const { engine } = this.#context;
     const [image, own] = [await inspectImage(engine, id), (await pulledNames(this.#context, id)) ?? []];

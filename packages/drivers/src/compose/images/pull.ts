@@ -68,7 +68,7 @@ export async function obtainImage(
   return ok(had.value);
 }
 
-/** Compose pulls, because it knows the machine's logins and credential helpers. */
+/** Pulls an image through Compose, which knows the machine's logins and credential helpers. */
 export async function pullImage(work: ImageWork, { name, platform }: WantedImage): Promise<Outcome<EngineImage>> {
   const { context } = work;
   const [before, earlier] = await Promise.all([listImages(context.engine), inspectImage(context.engine, name)]);

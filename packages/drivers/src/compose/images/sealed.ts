@@ -27,7 +27,7 @@ export const ensureImages: EnsureImages = async (context, { target, release }, s
   return ok(images);
 };
 
-/** Only an image with the sealed id counts, wherever it comes from (I2). */
+/** Gets back an image that the engine has lost. Wherever it comes from, it must have the sealed id (I2). */
 async function bringBack(work: ImageWork, service: string, image: ImageEntry): Promise<Outcome<unknown>> {
   const { context, target } = work;
   const had = await inspectImage(context.engine, image.id);
@@ -39,7 +39,7 @@ async function bringBack(work: ImageWork, service: string, image: ImageEntry): P
   return refused(refusal('image-unavailable', `The engine has lost the image of ${service}. ${why}`, { remedy }));
 }
 
-/** Both return what is wrong if the engine still lacks the image afterwards. */
+/** Pulls a lost image. Returns the explanation to show if the engine still lacks it afterwards. */
 async function pull(work: ImageWork, { platform }: ImageEntry, name: string): Promise<string> {
   const pulled = await pullImage(work, { name, platform });
   return pulled.ok

@@ -1,4 +1,4 @@
-// Builds the Dockerfile of a service that is no project, as a project of one image.
+// Builds the Dockerfile of an ordinary service through Compose, as if it were a project with one image.
 import { join } from 'node:path';
 import { ok, refusal, refused } from '@idunn/kernel';
 import { placePrivate } from '@idunn/system/files';
@@ -14,7 +14,7 @@ export const sharedBuilder =
     const { engine, compose } = context;
     if (socket !== engine.socket || !suitsCompose(order) || !(await compose.hasBuildx())) return null;
     const line = (text: string): void => write(`${text}\n`);
-    // Containers inherit the project's label from the image, so that must be no target's project.
+    // Use a project name that no target has, because containers inherit the project label from their image.
     const work = { context, target: `${order.target}_image`, signal, line, redact };
     const built = await inPrivate(work, 'build', async (directory) =>
       callCompose(work, directory, await modelOf(order, directory), 'build'),
@@ -25,7 +25,10 @@ export const sharedBuilder =
     return refused(refusal('image-unavailable', `The build left no image ${order.name} in the engine.`));
   };
 
-/** I11: no grant may depend on what a version of Compose passes on to buildx, or on what that evaluates. */
+/**
+ * Whether Compose may run this build. No grant may depend on what a version of Compose passes to buildx, or on what
+ * buildx evaluates (I11).
+ */
 const suitsCompose = ({ network, directory, args, secrets, files }: BuildOrder): boolean =>
   network !== 'none' &&
   files.size === 0 &&

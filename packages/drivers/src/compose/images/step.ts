@@ -16,7 +16,10 @@ import { loadProject } from '../read/load.ts';
 import { makeImages } from './build.ts';
 import { imagePlaces } from './names.ts';
 
-/** How many are remembered. After a failed deployment or a rollback, a plan names an earlier `--no-cache`. */
+/**
+ * How many uses of `--no-cache` are remembered. After a failed deployment or a rollback, a plan names an earlier
+ * `--no-cache`.
+ */
 const CLEARED_LIMIT = 100;
 
 /** Builds and pulls a project's images as an ordinary step, with its log and its limits of time and output. */

@@ -15,7 +15,7 @@ import type { OldProject } from './sources.ts';
 
 const PLACES_SHOWN = 5;
 
-/** Coolify and Docker's client add these to every container. */
+/** Coolify and Docker's client add these variables to every container. */
 const INJECTED = /^(?:COOLIFY_|SERVICE_NAME_|SOURCE_COMMIT$|(?:https?|ftp|no|all)_proxy$)/i;
 
 /** The names of the old container's variables that the new one lacks, or has with another value. Pure. */
@@ -50,7 +50,7 @@ async function lostValues(
   return [...lost];
 }
 
-/** A project without a part of its data, or with another key, may well pass the trial. */
+/** Refuses a take-over that would lack part of the old data, or change a key. The rehearsal might not notice either. */
 export async function whyIncomplete(
   context: ComposeContext,
   old: OldProject,
@@ -72,7 +72,7 @@ export async function whyIncomplete(
   return refusal('compose-drops-data', reason, { remedy });
 }
 
-/** What the operator should know, and no reason to stop. */
+/** The differences from the old project that deserve a warning, but do not stop the take-over. */
 export async function differences(
   context: ComposeContext,
   { containers, pairs, leftBehind, readers }: OldProject,

@@ -4,7 +4,7 @@ import type { ProjectPlacement } from '../names.ts';
 import { containersOf, type WithEngine } from '../run/engine-api.ts';
 import { readLedger, updateLedger } from '../run/stored.ts';
 
-/** The record is written before `start` (I6). It is taken back if the engine is known to have started nothing. */
+/** Records that a container may run, and then calls `start` (I6). Undoes the record if nothing can have started. */
 export async function recordingFirstStart<T>(
   context: WithEngine,
   placement: ProjectPlacement,
@@ -19,7 +19,8 @@ export async function recordingFirstStart<T>(
   const found = await containersOf(context, placement.name);
   // Compose gives up at the first fault, while the engine may still start a second container.
   if (!found.ok || found.value.length > 1) return started;
-  // After an interruption, a stop may have removed a container that ran. One that never did is dated to the year 1.
+  // After an interruption, a stop may have removed a container that ran. Docker gives one that never ran a start time
+  // in the year 1.
   if (!signal.aborted && found.value.every(({ startedAtMs }) => startedAtMs <= 0))
     await updateLedger(placement, (ledger) => ({ ...ledger, mayHaveRun: false }));
   return started;

@@ -18,7 +18,7 @@ import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
 import { mayHaveServed, whyOutdated } from './way-back.ts';
 
-/** By state root. A return waits for the copy that it undoes. */
+/** One queue for each state root, so that an undo waits for the copy that it undoes. */
 const turns = new Turns();
 const DONE: Outcome<MoveInReport> = ok({ warnings: [] });
 
@@ -88,7 +88,10 @@ async function copyIntoPlace(move: Move): Promise<Outcome<MoveInReport>> {
   return ok({ warnings: copied.value });
 }
 
-/** The copy is given up before the old project starts, so that no later deployment can run on it (C5). */
+/**
+ * Undoes a take-over. The copy is given up before the old project starts, so that no later deployment can run on it
+ * (C5).
+ */
 async function giveBack(move: Move): Promise<Outcome<MoveInReport>> {
   const { context, target, from, state, data } = move;
   if ((await readLedger({ data })).movedFrom === from) {

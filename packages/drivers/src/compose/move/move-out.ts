@@ -23,17 +23,17 @@ import { isLargerThan } from '../trial/written.ts';
 import { withEncodedPasswords } from './lone-services.ts';
 import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE, TEMPLATE_FILE, templateFiles } from './plain-files.ts';
 
-/** Every backup holds the commit again. */
+/** The largest source tree that a backup includes. Every backup holds its own copy of the tree. */
 const SOURCE_LIMIT_BYTES = 256 * 1_024 ** 2;
 
 interface CopiedData extends Omit<ProjectRelease, 'release'> {
   /** The release that the data belongs to, if it is retained. */
   readonly release: Digest | undefined;
-  /** It has the layout of a state root. */
+  /** The directory of the copy. It has the layout of a state root. */
   readonly root: string;
 }
 
-/** The data matters more, so a failure is only a note of the backup. */
+/** Adds the folder for plain Compose to a backup. A failure is only a note, because the data matters more. */
 export async function addPlainProject(
   context: ComposeContext,
   { target, release, launch, root }: CopiedData,
@@ -95,7 +95,9 @@ async function writeFolder(
   await symlink(secrets, join(folder, 'secrets'));
 }
 
-/** A release's files are read-only, and a build needs the modes of a clone. */
+/**
+ * Copies the release's source tree with the file modes of a clone. A release is read-only, which would break a build.
+ */
 async function copySources(tree: string, folder: string): Promise<void> {
   if (await isLargerThan(tree, SOURCE_LIMIT_BYTES)) {
     const text =
@@ -109,10 +111,10 @@ async function copySources(tree: string, folder: string): Promise<void> {
   await removeTree(data);
 }
 
-/** JSON is YAML too. */
+/** Formats a compose file as JSON, which is valid YAML. */
 const asJson = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
 
-/** Any user of a container may have to read a file. The directory keeps everybody but root away. */
+/** Writes files that every container user can read. On the machine, only root can enter their directory. */
 async function writeFiles(directory: string, files: Readonly<Record<string, string | Buffer>>): Promise<void> {
   for (const [path, content] of Object.entries(files)) {
     const file = join(directory, path);

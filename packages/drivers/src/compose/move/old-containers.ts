@@ -28,7 +28,7 @@ export function inStartOrder<T extends Pick<PlainContainer, 'service' | 'needs'>
 const setPolicy = (context: ComposeContext, id: string, policy: PlainContainer['policy']): Promise<Outcome<unknown>> =>
   send(context, { method: 'POST', path: `/containers/${id}/update`, body: { RestartPolicy: policy }, allow: [404] });
 
-/** Takes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
+/** Removes every container's restart policy, so that no boot brings it back, and stops the chosen ones. */
 export async function stopOld(
   { context, target, from }: Move,
   isChosen: (container: PlainContainer) => boolean = () => true,
@@ -36,7 +36,7 @@ export async function stopOld(
   const found = await plainContainers(context, from);
   if (!found.ok) return found;
   const now = found.value.map((one) => [one.id, { policy: one.policy, wasRunning: one.isRunning }] as const);
-  // A repeat must keep what the first call saw.
+  // Earlier notes win, because a repeated call would see the restart policies that the first call has removed.
   await updateMoveNote(context, target, (note) => ({
     ...note,
     containers: { ...Object.fromEntries(now), ...note.containers },

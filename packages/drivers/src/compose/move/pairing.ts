@@ -4,7 +4,7 @@ import { below } from '../run/storage.ts';
 
 export interface OldMount {
   readonly service: string;
-  /** Where the container sees it. */
+  /** The mount's path inside the container. */
   readonly target: string;
   /** The volume's name in the engine; `null` for a bind mount. */
   readonly volume: string | null;
@@ -26,7 +26,10 @@ export interface MountPair {
   readonly path: string;
 }
 
-/** A mount is found by its name, as Compose would, or else by its place in the same service. Parents come first. */
+/**
+ * Pairs each new mount with an old one: by name, as Compose would, or else by its path in the same service. Parent
+ * directories come first.
+ */
 export function pairMounts(old: readonly OldMount[], next: readonly NewMount[]): readonly MountPair[] {
   const pairs: MountPair[] = [];
   const sorted = next.toSorted((one, other) => one.path.length - other.path.length);
@@ -43,7 +46,7 @@ export function pairMounts(old: readonly OldMount[], next: readonly NewMount[]):
   return pairs;
 }
 
-/** What the new project mounts where it lies now. */
+/** The paths and volumes that the new project mounts in place, without a copy. */
 export interface SharedMounts {
   readonly paths: readonly string[];
   readonly volumes: readonly string[];

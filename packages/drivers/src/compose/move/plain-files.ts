@@ -16,7 +16,7 @@ export const TEMPLATE_FILE = 'coolify.yaml';
 export interface PlacedProject {
   readonly contract: ProjectContract;
   readonly written: ComposeModel;
-  /** As Idunn runs it at `storage.placement`. */
+  /** The model as Idunn runs it at `storage.placement`. */
   readonly model: ComposeModel;
   readonly storage: Storage;
   /** The names of the variables in `.env`. */
@@ -26,7 +26,7 @@ export interface PlacedProject {
 /** Compose resolves every relative path from here. It is relative to the folder of these files. */
 const baseOf = ({ files }: ProjectContract): string => join(SOURCE, dirname(files[0] ?? ''));
 
-/** Compose refuses to read this file without `.env`, so nothing starts with empty passwords. */
+/** The main compose file. Compose refuses to read it without `.env`, so nothing starts with empty passwords. */
 export const mainFile = (target: string, contract: ProjectContract, envFiles: readonly string[]): object => ({
   // The old project's stopped containers may still have the service's name.
   name: `${target}-plain`,
@@ -71,7 +71,7 @@ export function overrideFile(project: PlacedProject): object {
   return { services };
 }
 
-/** None for a mount that stays as it is written. */
+/** The mount that points to the backup's data. The result is empty if the mount stays as it is written. */
 function mountOf({ contract, model, storage }: PlacedProject, mount: ModelMount): readonly ModelMount[] {
   const { type, source = '', target, read_only } = mount;
   const { placement, uploads } = storage;

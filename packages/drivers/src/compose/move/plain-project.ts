@@ -54,7 +54,7 @@ const volume = z.object({
   Options: texts.nullish(),
 });
 
-/** `environment` holds secrets. */
+/** A container that plain Compose runs. Its `environment` holds secrets. */
 export interface PlainContainer {
   readonly id: string;
   readonly service: string;
@@ -63,7 +63,7 @@ export interface PlainContainer {
   readonly environment: readonly string[];
   readonly needs: readonly string[];
   readonly isOneOff: boolean;
-  /** Also while it is paused, or waits for its next restart. */
+  /** True also while the container is paused, or waits for its next restart. */
   readonly isRunning: boolean;
   readonly isWorking: boolean;
   readonly startedAt: string;
@@ -83,7 +83,9 @@ export async function allVolumes(context: WithEngine): Promise<Outcome<readonly 
   return read.ok ? ok(read.value.Volumes ?? []) : read;
 }
 
-/** `undefined` for a container of Idunn's, and for one that Compose has not made. */
+/**
+ * The name of a container's Compose project. `undefined` for Idunn's containers, and those that Compose did not make.
+ */
 export const plainProjectOf = ({ Labels: labels }: ListedContainer): string | undefined =>
   labels?.[PLAIN_LABEL.hash] === undefined || LABEL.fleet in labels ? undefined : labels[LABEL.project];
 

@@ -18,7 +18,7 @@ import { readOldProject } from './sources.ts';
 import { copyOldData } from './staging.ts';
 import { servesOnlyByRouter } from './way-back.ts';
 
-/** `null` if the plan takes nothing over, or has done so. */
+/** Rehearses a take-over. Returns `null` if the plan takes nothing over, or has already done so. */
 export async function rehearseMoveIn(
   context: ComposeContext,
   change: StateChange,

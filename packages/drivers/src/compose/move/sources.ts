@@ -132,7 +132,7 @@ const realOrNull = (path: string): Promise<string | null> =>
     throw error;
   });
 
-/** What Idunn cannot look into counts as data (I10). */
+/** Whether a mount holds data. One that Idunn cannot look into counts as holding data (I10). */
 async function holdsData({ source, volume, isWritable }: FoundMount): Promise<boolean> {
   if (volume === null && !isWritable) return false;
   if (source === null) return true;

@@ -27,7 +27,7 @@ export interface StagingCopy {
   readonly context: ComposeContext;
   readonly old: OldProject;
   readonly project: RunnableProject;
-  /** Has the layout of a state root. */
+  /** The directory that gets the copy. It has the layout of a state root. */
   readonly root: string;
   readonly signal: AbortSignal;
   readonly progress?: ReleaseProgress | undefined;
@@ -75,7 +75,7 @@ async function copyPair(staging: StagingCopy, { source, path }: MountPair): Prom
     await syncToDisk(to);
   } else if (status.isDirectory()) {
     const inner = old.pairs.flatMap((other) => below(path, other.path) || []);
-    // A repository's settings may hold a token.
+    // Skip `.git`, because a repository's settings may hold a token.
     const skipped = [...inner, ...(path === 'files' ? ['.git'] : [])];
     const index = join(root, `${digestBytes(`${source}\0${path}`).slice(7)}.index`);
     const request = { target: project.target, project: old.name, from: source, to, index, skipped, isDurable: true };

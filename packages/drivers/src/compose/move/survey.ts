@@ -42,7 +42,9 @@ export async function surveyEngine(
   return { plainProjects: await findPlainProjects(context, own), ...(await surveyOldProject(context, order, survey)) };
 }
 
-/** Coolify and Dokploy give a project a random name, so the same services count too. Pure. */
+/**
+ * Matches two projects by name. Coolify and Dokploy give a project a random name, so the same services count too. Pure.
+ */
 function matchOf(old: ProjectNames, next: ProjectNames): Found['match'] | null {
   const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   if (old.names.some((name) => next.names.map(plain).includes(plain(name)))) return 'name';
@@ -135,7 +137,7 @@ async function surveyOldProject(
   return { oldProject: { ports, files, composeFiles } };
 }
 
-/** Compose follows links too. */
+/** Reads a file of the old project. It follows symbolic links, as Compose does. */
 const readOldFile = (file: string): Promise<Buffer | null> =>
   realpath(file)
     .then((real) => readPlainFile(real, { limitBytes: OLD_FILE_LIMIT_BYTES }))

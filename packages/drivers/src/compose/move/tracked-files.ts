@@ -38,7 +38,10 @@ export async function adoptTrackedFiles({ data, tree, roots, checkout }: CopiedF
   return kept;
 }
 
-/** Root must not run Git in a user's repository, whose settings name programs. The index has each id as plain bytes. */
+/**
+ * Reads Git's index as raw bytes, which contain each file's id. Root must not run Git in a user's repository, because
+ * its settings can name programs to run.
+ */
 const readIndex = async (file: string): Promise<Buffer | null> =>
   (await lstat(file).catch(() => null))?.isFile() === true ? readFile(file) : null;
 

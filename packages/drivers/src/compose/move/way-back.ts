@@ -12,21 +12,29 @@ const UNROUTED_GRANT = /^(?:port:.*\/|host:network$|(?:external-network|network-
 
 type Data = Pick<ProjectPlacement, 'data'>;
 
-/** A project without a website finds its own work. */
+/**
+ * Whether all of a project's work comes through the router. A project without a website may work without any request.
+ */
 export const servesOnlyByRouter = ({ route, launch }: Plan): boolean =>
   route !== null && projectOf(launch)?.grants.some((grant) => UNROUTED_GRANT.test(grant)) === false;
 
-/** The router opens a project's other ports only after a complete start, which the ledger records first. */
+/**
+ * Whether the new project may have served a client. The router opens a project's other ports only after a complete
+ * start, which the ledger records first.
+ */
 export async function mayHaveServed(plan: Plan, data: Data): Promise<boolean> {
   const { movedFrom, mayHaveRun = false, hasFrontPageFailed } = await readLedger(data);
   return movedFrom !== undefined && ((mayHaveRun && !servesOnlyByRouter(plan)) || hasFrontPageFailed !== null);
 }
 
-/** Changes whenever one of the containers starts. */
+/** A digest of the containers' start times. It changes whenever one of them starts. */
 export const startsOf = (containers: readonly PlainContainer[]): Digest =>
   digestJson(containers.map(({ id, startedAt }) => `${id} ${startedAt}`).toSorted());
 
-/** Until the first start on the copy, a person or a boot script may start the old project again, and it may write. */
+/**
+ * Refuses a copy if the old project has started since, and so may have written. A person or a boot script may start it
+ * at any time before the first start on the copy.
+ */
 export async function whyOutdated(context: WithEngine, data: Data): Promise<Refusal | null> {
   const { movedFrom, oldStarts, hasFrontPageFailed } = await readLedger(data);
   if (movedFrom === undefined || hasFrontPageFailed !== null) return null;

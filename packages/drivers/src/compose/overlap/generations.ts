@@ -6,9 +6,11 @@ import { RUN_LABEL } from '../run/services.ts';
 
 /** The website's containers that may have requests, by id. */
 export interface WebsiteOverlap {
-  /** That of the activation which starts, if it has got its lease back. It stays even if a secret has changed. */
+  /**
+   * The container of the starting activation, if that has got its lease back. It stays even if a secret has changed.
+   */
   readonly own: string | undefined;
-  /** That of the activation which is leaving. */
+  /** The container of the activation that is leaving. */
   readonly other: string | undefined;
   /** The binding has `shared_writers`. */
   readonly isShared: boolean;

@@ -1,4 +1,4 @@
-// After a trial, looks at the live project for a cause to pause its website.
+// After a rehearsal, checks whether the deployment must pause the live website, or the two versions can overlap.
 import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
@@ -55,7 +55,10 @@ const unread = ({ reason }: Refusal): PauseCause => ({
   because: `Idunn could not look at the live project: ${reason.replace(/\.$/, '')}`,
 });
 
-/** The live containers tell what is replaced. The two models do not, because both are read with today's secrets. */
+/**
+ * Looks for a cause to pause in the live containers. Only they show what will be replaced: the old and the new model
+ * are both read with today's secrets.
+ */
 async function whyNotLive(
   context: ComposeContext,
   { change: { plan, release }, onCopy }: FinishedTrial,
@@ -123,7 +126,9 @@ async function neighbourOf(container: ProjectContainer, kept: ReadonlySet<string
   return { service, isKept: kept.has(service), listens: await listensOutward(pid), programs: programsOf(container) };
 }
 
-/** Both containers would mount the same directory, so the old one would run on the new files. */
+/**
+ * Finds a change of mounted files. Both containers mount the same directory, so the old one would run on the new files.
+ */
 async function whyFilesChange(
   context: ComposeContext,
   website: string,

@@ -7,9 +7,12 @@ import type { ComposeModel, ModelMount } from '../model.ts';
 import { below, type MountedPath, pathsOf } from '../run/storage.ts';
 import type { PauseCause } from './obstacles.ts';
 
-/** The upper levels of a mount come first. A database that lies deeper is found while the website has it open. */
+/**
+ * The limits of the search for a database. The upper levels of a mount come first. A database that lies deeper is found
+ * while the website has it open.
+ */
 const SEARCHED = { directories: 500, headers: 2_000 } as const;
-/** The usual uploads must not use up the search. */
+/** Common media and web files. They are skipped, so that uploads do not use up the search's limits. */
 const NO_DATABASE = /(?:\.(?:jpe?g|png|gif|webp|avif|svg|pdf|mp[34]|css|js|html|php)|\/Thumbs\.db)$/i;
 /** SQLite's logs, DuckDB, LMDB, Bolt, Redis and InnoDB; then PostgreSQL, MySQL, MongoDB, LevelDB and Lucene. */
 const OTHER_DATABASES = [
@@ -76,7 +79,7 @@ export async function whyDatabase(
   return null;
 }
 
-/** Containers delete files at any time. */
+/** Ignores the error for a missing file, because containers delete files at any time. */
 function unlessGone(error: unknown): null {
   if (isErrno(error, 'ENOENT', 'ENOTDIR')) return null;
   throw error;
@@ -104,7 +107,10 @@ async function findUnshareable(root: string): Promise<{ kind: 'database' | 'sock
   return null;
 }
 
-/** Most embedded databases lock a file, whatever it is called. `pids` are the processes of the old website. */
+/**
+ * Looks for a database among the open files. Most embedded databases lock a file, whatever it is called. `pids` are the
+ * processes of the old website.
+ */
 export async function whyInUse(
   model: ComposeModel,
   website: string,
@@ -120,7 +126,7 @@ export async function whyInUse(
       if (/^lock:/m.test(details)) {
         return { because: `${website} holds a lock on ${path}, as a database does`, remedy: TO_A_SERVER };
       }
-      // To read a pipe or a device would take bytes away from the website.
+      // Read only regular files. Reading a pipe or a device would take bytes away from the website.
       const file = `/proc/${pid}/root${path}`;
       if ((await lstat(file).catch(() => null))?.isFile() === true && (await hasSqliteHeader(file))) {
         return { because: `${website} has the database ${path} open`, remedy: TO_A_SERVER };

@@ -5,9 +5,11 @@ import { digestOf } from '../run/digests.ts';
 import { conditionsOf, countOf, deployOf, joinedBy, lendersOf, volumesFrom } from '../run/services.ts';
 
 export interface PauseCause {
-  /** Follows the word "because". */
+  /** The cause, as a clause that follows the word "because". */
   readonly because: string;
-  /** Follows "To avoid it,". Without it, nothing in the project's files would help, or the cause is a passing one. */
+  /**
+   * The advice, as a clause that follows "To avoid it,". It is absent if no edit would help, or the cause is temporary.
+   */
   readonly remedy?: string;
 }
 
@@ -56,7 +58,7 @@ export interface WebsiteChange {
 const PROXY = /^(?:nginx|openresty|haproxy|varnishd|caddy|traefik)$/;
 /** These proxies look a name up once, at their start. */
 const REMEMBERS_ADDRESSES = /^(?:nginx|openresty|haproxy|varnishd)$/;
-/** So does Apache, but it mostly runs PHP, as in phpMyAdmin. */
+/** Apache also looks names up only once, but it mostly runs PHP, as in phpMyAdmin, and is then not a proxy. */
 const APACHE = /^(?:httpd|apache2)$/;
 
 export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
@@ -82,11 +84,14 @@ export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
   return { because, remedy: `remove ${proxy} if it is only a proxy, or give it a network without ${website}` };
 }
 
-/** Idunn cannot read a proxy's configuration, so any that could have looked the website up counts. */
+/**
+ * Whether a proxy may have cached the website's address. Idunn cannot read a proxy's configuration, so any that could
+ * have looked the website up counts.
+ */
 function mayRememberAddress({ website, after }: WebsiteChange, { service, listens, programs }: Neighbour): boolean {
   const networksOf = (name: string) => Object.keys(after.services[name]?.networks ?? { default: null });
   const isNear = networksOf(service).some((network) => networksOf(website).includes(network));
-  // One that the website waits for has started before the website had an address.
+  // A container that the website waits for has started before the website had an address.
   if (!listens || !isNear || conditionsOf(after, website).has(service)) return false;
   const isDependant = conditionsOf(after, service).has(website);
   return programs.some((name) => REMEMBERS_ADDRESSES.test(name) || (isDependant && APACHE.test(name)));
@@ -114,7 +119,10 @@ const hasDevices = (service: ModelService): boolean =>
   ['devices', 'gpus', 'privileged', 'device_cgroup_rules'].some((key) => Boolean(service[key])) ||
   deployOf(service).resources?.reservations?.devices !== undefined;
 
-/** The engine cannot change a network or volume under a container. A new volume may need the old container's files. */
+/**
+ * A digest of a service's networks and volumes. The engine cannot change a network or volume under a container. A new
+ * volume may need the old container's files.
+ */
 function attachmentsOf(model: ComposeModel, name: string): string {
   const { networks = {}, volumes = [] } = model.services[name] ?? {};
   return digestOf([

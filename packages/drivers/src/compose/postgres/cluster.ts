@@ -7,13 +7,16 @@ import type { RunInContainer } from './containers.ts';
 import { makeLoadable } from './dump-file.ts';
 import { CLUSTER_FACTS, CREATE_CLUSTER, OWN_FILES, PRINT_LOGIN, START_SERVER } from './scripts.ts';
 
-/** A terse error quotes no row. */
+/** psql runs with terse errors, so that no message quotes a row of data. */
 const PSQL = ['psql', '--no-psqlrc', '--quiet', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse'];
 /** Without `--clean`, the databases postgres and template1 would lose their settings, grants and locales. */
 const DUMP = ['pg_dumpall', '--clean', '--if-exists', '--quote-all-identifiers'];
 const STOP = ['pg_ctl', 'stop', '--wait', '--mode=fast', '--timeout=3600'];
 const LOADED = 'idunn-loaded';
-/** These override the service's variables, and the settings of its roles and databases. */
+/**
+ * The connection settings of an upgrade. They override the service's variables, and the settings of its roles and
+ * databases.
+ */
 const CONNECTION = {
   PGHOST: '127.0.0.1',
   PGPORT: '5432',
@@ -55,7 +58,10 @@ async function asOwner(server: RunInContainer, role: string): Promise<RunInConta
   return (argv, options) => server(argv, { ...login, ...options });
 }
 
-/** `client` has the new version's pg_dumpall. Only that knows what has changed, such as the default privileges. */
+/**
+ * Dumps the cluster with the new version's pg_dumpall in `client`. Only the new version knows what has changed between
+ * the two, such as the default privileges.
+ */
 export async function dumpCluster(
   { server, options, file }: ClusterWork,
   client: RunInContainer,
@@ -73,7 +79,10 @@ export async function dumpCluster(
   return facts;
 }
 
-/** The image's entry point does not run, so neither do its init scripts. The files are durable when this returns. */
+/**
+ * Creates a cluster, and loads the dump. The image's entry point does not run, so neither do its init scripts. The
+ * files are durable when this returns.
+ */
 export async function loadCluster({ server, options, file }: ClusterWork, facts: DumpedCluster): Promise<void> {
   const run = await asOwner(server, facts.superuser);
   await run(script(CREATE_CLUSTER, ...initdbOptions(facts)));
@@ -82,7 +91,7 @@ export async function loadCluster({ server, options, file }: ClusterWork, facts:
     yield* fileChunks(file);
     yield Buffer.from(`\\echo ${LOADED}\n`);
   }
-  // psql also exits with 0 if its input ends early.
+  // Check for the end mark, because psql also exits with 0 if its input ends early.
   const output = await run([...PSQL, '--dbname=postgres', '--output=/dev/null'], { input: input() });
   if (!output.endsWith(LOADED)) throw new Error('psql did not get the whole dump');
   await run(['vacuumdb', '--all', '--analyze-only', '--quiet']);

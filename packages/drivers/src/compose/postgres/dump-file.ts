@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 
-/** The roles come first in a dump. */
+/** How much of a dump is searched for the roles, which come first. */
 const ROLES_LIMIT_BYTES = 8 * 1_024 ** 2;
 const END = '-- PostgreSQL database cluster dump complete';
 const END_BYTES = 512;

@@ -14,12 +14,12 @@ export interface PostgresChange {
   readonly target: string;
   readonly service: string;
   readonly files: { readonly major: number; readonly directory: string };
-  /** In the live release, if one runs. */
+  /** The service in the live release, or `null` if none runs. */
   readonly old: VersionedService | null;
   readonly next: VersionedService;
 }
 
-/** `null` if the files can stay as they are. */
+/** Returns the upgrade that the files need, or `null` if they can stay as they are. */
 export function judgeChange({ target, service, files, old, next }: PostgresChange): Outcome<PostgresUpgrade | null> {
   const versions = `${service} has the files of PostgreSQL ${files.major}, which version ${next.major} cannot read.`;
   if (files.major > next.major) {

@@ -80,8 +80,9 @@ export async function majorOfFiles(data: string, directory: string): Promise<num
 }
 
 /**
- * Since version 18, each version of the image has a directory of its own. So it could start empty beside the files of
- * another, as after the restore of an older backup (C4). Nothing may start on a half-loaded database either.
+ * Refuses a start that would miss a server's files. Since version 18, each version of the image has a directory of its
+ * own. So it could start empty beside the files of another, as after the restore of an older backup (C4). Nothing may
+ * start on a half-loaded database either.
  */
 export async function checkNoFilesMissed(
   context: Pick<ComposeContext, 'engine'>,

@@ -6,12 +6,16 @@ const SCRATCH = '/dev/shm';
 export const PRINT_LOGIN = `if [ -n "$POSTGRES_USER_FILE" ]; then cat "$POSTGRES_USER_FILE"
 else printf %s "\${POSTGRES_USER:-postgres}"; fi`;
 
-/** As in the official entry point. The user postgres is 70 on Alpine, and 999 on Debian. */
+/**
+ * Gives the files to the server's user, as the official entry point does. The user postgres is 70 on Alpine, and 999 on
+ * Debian.
+ */
 export const OWN_FILES = 'find "$PGDATA" ! -user postgres -exec chown -h postgres:postgres {} +';
 
 /**
- * Takes the server's options. Nothing but the upgrade can reach this loopback, so it needs no password. A background
- * worker, such as pg_cron's, would write, and keep a database from being replaced.
+ * Starts the server, with its options as arguments. It needs no password, because only the upgrade can reach this
+ * loopback. Background workers such as pg_cron's must not run: they would write, and keep a database from being
+ * replaced.
  */
 export const START_SERVER = `rm -f "$PGDATA/postmaster.pid"
 chmod 700 "$PGDATA"
@@ -24,7 +28,9 @@ until pg_isready --quiet; do
   sleep 0.1
 done`;
 
-/** Takes initdb's options. The old settings are in the directory already, and stay. */
+/**
+ * Creates the new cluster, with initdb's options as arguments. The old settings are in the directory already, and stay.
+ */
 export const CREATE_CLUSTER = `if ! id -un > /dev/null 2>&1; then
   # initdb needs a name for its user.
   export NSS_WRAPPER_PASSWD=${SCRATCH}/passwd NSS_WRAPPER_GROUP=/etc/group LD_PRELOAD=libnss_wrapper.so

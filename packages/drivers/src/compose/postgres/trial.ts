@@ -1,4 +1,4 @@
-// The upgrade's part in a deployment's trial. Unlike the rest of a trial, it is never left out.
+// Rehearses a PostgreSQL upgrade on a copy. Unlike the rest of a rehearsal, this part is never left out.
 
 import { join } from 'node:path';
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
@@ -28,7 +28,7 @@ export async function upgradeTrialFor(
   if (!found.ok) return found;
   const upgrades = found.value;
   if (old === null || upgrades.length === 0) return ok(null);
-  // A copy by pg_basebackup has no slots, so the trial would not find them.
+  // Look for replication slots in the live data, because a copy by pg_basebackup has none.
   for (const { service, from } of upgrades) {
     const [slot] = await namesIn(join(dataDirectory(state), from.directory, 'pg_replslot'));
     if (slot === undefined) continue;
@@ -91,7 +91,7 @@ export class UpgradeTrial {
         ...database,
         migrationMs: tookMs,
         changesState: true,
-        // So every container stops, and a failure restores the snapshot.
+        // Declaring that the old version breaks makes every container stop, and makes a failure restore the snapshot.
         breaksOld: versions.map(({ service, to }) => `${service} cannot read the files of PostgreSQL ${to}`),
         containers: { ...database.containers, upgrades: versions },
       },

@@ -26,7 +26,7 @@ export interface UpgradeOrders {
   readonly upgrades: readonly PostgresUpgrade[];
 }
 
-/** After a failure, the data is of no use. The dump is deleted either way. */
+/** Upgrades the data in place. After a failure, the data is unusable. The dump is deleted either way. */
 export function upgradeData(
   context: ComposeContext,
   orders: UpgradeOrders,

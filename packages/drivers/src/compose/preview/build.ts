@@ -20,7 +20,7 @@ import { labelsOf } from '../run/rewrite.ts';
 import { obtainForPreview } from './pull.ts';
 
 const INLINE_FILE = '.idunn-inline.Dockerfile';
-/** Of the machine's memory, for each command. */
+/** The share of the machine's memory that each build command may use. */
 const MEMORY_SHARE = 3 / 4;
 const CLASSIC = 'For previews, the Dockerfile must also build with DOCKER_BUILDKIT=0.';
 
@@ -51,7 +51,7 @@ export async function buildConfined(work: PreviewBuild, build: ProjectImageBuild
     allowedPrograms: {},
     environment: site.request.grant.environment,
     lockfile: null,
-    // `obtainForPreview` judges each image.
+    // Allow every registry here, because `obtainForPreview` judges each image.
     registries: facts.images.flatMap((image) => imageName(image)?.registry ?? []),
     limits: { memoryBytes: isUnlimited ? null : Math.floor(MEMORY_SHARE * totalmem()), cpuMillis: null },
     network,
@@ -62,7 +62,7 @@ export async function buildConfined(work: PreviewBuild, build: ProjectImageBuild
     runBuild(work, { ...site, request, grant }),
   );
   if (built.ok) return built;
-  // The usual advice names Podman, which runs no project.
+  // Replace the usual advice, which names Podman. Podman cannot run a Compose project.
   const forProject = (text: string): string => text.replace(wayToBuildKit(grant), CLASSIC);
   const reason = `The build of ${service} failed: ${forProject(built.refusal.reason)}`;
   return refused({ ...built.refusal, reason, remedy: forProject(built.refusal.remedy) });

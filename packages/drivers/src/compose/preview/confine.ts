@@ -11,7 +11,7 @@ import { limitsOf } from '../run/limits.ts';
 import { countOf, deployOf, mapValues, without } from '../run/services.ts';
 import { NO_WAY_OUT } from '../trial/isolate.ts';
 
-/** Processes and threads, of all containers together. */
+/** The most processes and threads that a preview's containers may have together. */
 const PROCESS_LIMIT = 8_192;
 /** A tenth of the usual weight, as for any other preview. */
 const CPU_SHARES = 100;
@@ -19,9 +19,12 @@ const CPU_SHARES = 100;
 export interface PreviewConfinement {
   /** `null` if the engine maps ids, so that each image can keep its own users. */
   readonly user: FileOwner | null;
-  /** For all containers together. */
+  /** The memory limit of all containers together. */
   readonly memoryBytes: number;
-  /** For each container. `null` if Docker cannot limit CPU, because it then refuses a container with `cpus`. */
+  /**
+   * The CPU limit of each container. `null` if Docker cannot limit CPU, because it then refuses a container with
+   * `cpus`.
+   */
   readonly cores: number | null;
 }
 
@@ -54,7 +57,7 @@ export async function confinePreview(
   );
 }
 
-/** Takes a model that has passed `withoutGrants`. Pure. */
+/** Applies a preview's confinement to a model that has passed `withoutGrants`. Pure. */
 export function confinedModel(model: ComposeModel, { user, memoryBytes, cores }: PreviewConfinement): ComposeModel {
   const processes = Math.floor(PROCESS_LIMIT / Object.keys(model.services).length);
   const share = memoryShare(model, memoryBytes);
@@ -92,7 +95,7 @@ function memoryShare({ services }: ComposeModel, total: number): number {
 const memoryOf = (service: ModelService, limit: number): number =>
   lowest(limit, service['mem_limit'], limitsOf(service)['memory']);
 
-/** To Docker, a limit that is negative or that rounds to zero is none. */
+/** The lowest of these limits. Values that are negative or round to zero are skipped: to Docker they mean unlimited. */
 const lowest = (limit: number, ...written: readonly unknown[]): number =>
   Math.min(limit, ...written.map(Number).filter((one) => one >= 0.01));
 

@@ -30,7 +30,7 @@ export async function makePreviewImages(
   const { context, target, loaded, tree, project } = work;
   const stages = stagesDirectory(context.directories.cache);
   const owner = layerOwner(stages, target);
-  // A removal looks for the layers of the targets that have a key.
+  // Create the target's key now, because a removal cleans up layers only for the targets that have one.
   await layerKey(stages, target);
   const builds = buildsOf(loaded.model);
   const images = new Map<string, ImageEntry>();

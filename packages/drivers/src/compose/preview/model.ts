@@ -7,11 +7,14 @@ import { countOf, deployOf, mapValues, without } from '../run/services.ts';
 import { bound, deviceOf, type Resource } from '../run/storage.ts';
 import { isolateService, picked } from '../trial/isolate-service.ts';
 
-/** The judge asks every project for this one. A preview's containers still do not run as the machine's root. */
+/** Every project needs the grant `root`. A preview's containers still do not run as the machine's root. */
 export const PREVIEW_GRANTS: readonly string[] = ['root'];
 
 const OF_BUILD = ['context', 'dockerfile', 'dockerfile_inline', 'target', 'args', 'tags', 'additional_contexts'];
-/** A copy keeps these. With them, a branch could get ahead of production, or delay its own removal. */
+/**
+ * The keys that a rehearsal keeps but a preview loses. With them, a branch could take resources from production, or
+ * delay its own removal.
+ */
 const UNFAIR = 'cpu_period cpu_quota cpuset group_add mem_swappiness stop_grace_period sysctls ulimits'.split(' ');
 
 type Files = Readonly<Record<'secrets' | 'configs', Record<string, ModelFile>>>;
@@ -24,7 +27,7 @@ export function withoutGrants(written: ComposeModel): ComposeModel {
   return {
     name: written.name,
     services: mapValues(Object.fromEntries(services), (service) => ownService(service, files)),
-    // Each network takes a subnet, of which production must still find one.
+    // A preview gets only one network, so that it cannot use up the subnets that production needs.
     networks: { default: {} },
     volumes: mapValues(written.volumes, ownVolume),
     ...files,
@@ -58,7 +61,8 @@ function ownMount(mount: ModelMount): readonly ModelMount[] {
   if (type !== 'bind') return [];
   if (!isOfMachine(unescaped(source))) return [{ type, source, target, read_only: isReadOnly }];
   const holdsData = pathFindings(source, '', !isReadOnly, () => 'untracked').some((one) => 'unprotected' in one);
-  // The preview gets an empty volume for a directory. It must not look at the machine, so the name has to tell.
+  // A directory becomes an empty volume. A preview must not look at the machine, so guess from the name if it is a
+  // file.
   return holdsData && !/[^/]\.\w{2,}$/.test(target) ? [{ type: 'volume', target }] : [];
 }
 

@@ -13,7 +13,7 @@ const PACKAGES = { ip: 'iproute2', iptables: 'iptables', nsenter: 'util-linux' }
 const COMMAND_MS = 30_000;
 /** The container's end of the link. */
 const INSIDE = 'idunn0';
-/** IPv6 needs 1,280 bytes, so the kernel gives such a link none. */
+/** This MTU turns IPv6 off on the link, because IPv6 needs at least 1,280 bytes. */
 const MTU = 1_279;
 
 /** Makes the machine drop whatever it gets from a network's bridge, such as broadcasts. */
@@ -64,7 +64,7 @@ export async function linkTo({ host, pid }: ContainerAddress): Promise<Outcome<u
   return ok('linked');
 }
 
-/** No word of a command has a space, and no shell reads it. */
+/** Runs a command without a shell. It is split at spaces, so no argument may contain one. */
 async function run(command: string): Promise<Outcome<unknown>> {
   const [program = '', ...words] = command.split(' ');
   const signal = AbortSignal.timeout(COMMAND_MS);

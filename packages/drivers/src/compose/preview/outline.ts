@@ -8,7 +8,7 @@ import type { Inspection } from '../read/inspect.ts';
 import { judgeFor, outlineOf, websiteOf } from '../read/outline.ts';
 import { PREVIEW_GRANTS, withoutGrants } from './model.ts';
 
-/** A branch writes these texts, and records keep them. */
+/** The limits on the list of withheld grants. An untrusted branch writes these texts, and records store them. */
 const WITHHELD_LIMIT = { grants: 64, characters: 200 } as const;
 
 export function outlinePreview(
@@ -21,7 +21,7 @@ export function outlinePreview(
     const remedy = 'Give each a test value under [previews.environment] in the binding of production.';
     return refused(refusal('compose-invalid', `The preview has no value for ${required.join(', ')}.`, { remedy }));
   }
-  // The published ports tell the website's, so it is chosen before they are taken out.
+  // Choose the website first, because its port is found from the published ports, which are removed below.
   const website = websiteOf(asked, written);
   if (!website.ok) return website;
   const order = { ...asked, website: website.value, grants: PREVIEW_GRANTS };

@@ -25,7 +25,7 @@ export async function obtainForPreview(
     return unavailable(`A preview uses only public images, and ${registry} is no public registry.`);
   const had = await inspectImage(context.engine, reference);
   if (!had.ok) return had;
-  // It was built or named on this machine. A pull would move its tag, which production may use.
+  // Refuse an image that was built or tagged on this machine. A pull would move its tag, which production may use.
   if (had.value !== null && registryDigest(reference, had.value) === null) return noImage(reference);
   const base = await obtainBase(context.engine, name, { looksForNewer: false, login: async () => null, signal, line });
   if (!base.ok) return base.refusal.code === 'image-unavailable' ? unavailable(base.refusal.reason) : base;
@@ -37,7 +37,7 @@ export async function obtainForPreview(
     return refused(refusal('image-unavailable', reason, { remedy: 'Write those steps into your own Dockerfile.' }));
   }
   if (isNamed || had.value === null) return base;
-  // The engine may have pulled it with root's login, so the registry must also show it without one.
+  // The engine may have pulled the image with root's login, so the registry must also show it without one.
   const shown = await send(context, { method: 'GET', path: `/distribution/${base.value.pinned}/json`, signal });
   if (shown.ok) return base;
   return unavailable(

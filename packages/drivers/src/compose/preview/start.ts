@@ -10,7 +10,7 @@ import { walk } from '../run/pinned.ts';
 import { previewUser } from './confine.ts';
 import { closeBridge, linkTo } from './network.ts';
 
-/** After a link that could not be made. */
+/** The pause before another attempt to create the network link. */
 const RETRY_MS = 1_000;
 const NEEDS_ROOT = /permission denied|not permitted|EACCES|EPERM|\b(?:as|be) root\b/i;
 
@@ -44,7 +44,7 @@ export async function preparePreview(
   });
 }
 
-/** An entrypoint without root cannot take its volume itself. */
+/** Makes the preview's user own the data. An entry point that is not root cannot `chown` its volume itself. */
 async function giveData(data: string, user: FileOwner): Promise<void> {
   for (const directory of ['volumes', 'files', 'beside']) {
     await using there = await walk(data, directory);

@@ -1,4 +1,4 @@
-// An empty database passes every trial, so a project that leaves its data behind must be noticed before one (I15).
+// Finds data that a new version would no longer mount (I15). A rehearsal cannot, because an empty database passes it.
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ProjectOutline } from '@idunn/config';

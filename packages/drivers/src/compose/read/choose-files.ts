@@ -5,7 +5,7 @@ import { invalid } from './config.ts';
 import { settingIn } from './env-file.ts';
 import { FILE_LIMIT_BYTES, trackedAt, trackedText } from './tree.ts';
 
-/** In Compose's order of preference. */
+/** The usual names of a compose file, in Compose's order of preference. */
 const USUAL = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 const OVERRIDES = [
   'compose.override.yml',

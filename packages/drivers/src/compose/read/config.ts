@@ -29,7 +29,7 @@ export const LONE_SERVICE = 'app';
 const [DEFAULTS_FILE, VARIABLES_FILE] = ['/.idunn/defaults.env', '/.idunn/variables.env'];
 const SUBSTITUTE_FILE = '/.idunn/compose.json';
 const OVERRIDE_FILE = '/.idunn/template.json';
-/** A model has some ten thousand characters. */
+/** The size limit of the cache of Compose's outputs. One model has some ten thousand characters. */
 const MEMORY_LIMIT_CHARACTERS = 4 * 1_024 ** 2;
 export const AS_JSON = ['--format', 'json'] as const;
 
@@ -91,10 +91,13 @@ export async function runConfig(
   return ended;
 }
 
-/** Planning, the build and each start need the same model, and a start needs it while visitors wait. */
+/**
+ * The cache of Compose's outputs. Planning, the build and each start need the same model, and a start needs it while
+ * visitors wait.
+ */
 const outputs = new Map<string, ProgramEnd>();
 
-/** Forgets the least recently used outputs first. */
+/** Adds an output to the cache, and drops the least recently used ones. */
 function remember(key: string, ended: ProgramEnd): void {
   outputs.delete(key);
   outputs.set(key, ended);

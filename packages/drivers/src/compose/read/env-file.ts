@@ -1,5 +1,8 @@
 const PLAIN = /^[\w@%+=:,./-]*$/;
-/** Older versions of Compose misread a backslash before the closing quote, so these two are written in octal. */
+/**
+ * Older versions of Compose misread a backslash before the closing quote, so backslashes and quotes are written in
+ * octal.
+ */
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\0134', '"': '\\0042', $: '$$', '\n': '\\n', '\r': '\\r' };
 
 /** Variables as an env file. An app may read it too, so each value has the plainest form that keeps it exact. */
@@ -10,7 +13,7 @@ export const envFileOf = (variables: Readonly<Record<string, string>>, how?: 'in
       .join(''),
   );
 
-/** Compose fills in the `$NAME`s of such a value. */
+/** Quotes a value, but leaves each `$NAME` for Compose to fill in. */
 const withReferences = (value: string): string =>
   `"${value.replaceAll(/[\\"\n\r]/g, (sign) => ESCAPES[sign] ?? sign)}"`;
 

@@ -18,13 +18,16 @@ import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt, trackedText } from './tree.ts';
 import { type ProjectValues, readValues } from './values.ts';
 
-/** Compose stops at the first required variable or env file that it misses. */
+/** The most readings of one commit. Each finds only the first missing variable or env file, where Compose stops. */
 const READING_LIMIT = 128;
-/** Valid as a port, a number and a name, so that Compose goes on to the next missing variable. */
+/**
+ * The placeholder for a missing variable. It is valid as a port, a number and a name, so that Compose goes on to the
+ * next missing variable.
+ */
 const STAND_IN = '1';
 
 export interface Inspection {
-  /** Its `untracked` has the env files that Idunn makes unasked, too. */
+  /** The request that Compose got. Its `untracked` also lists the env files that Idunn has made up. */
   readonly reading: ConfigRequest;
   /** `null` while a required variable is unset. */
   readonly model: ComposeModel | null;
@@ -136,7 +139,7 @@ async function valuesFor({ secrets: sources }: ReadingContext, order: ProjectOrd
   return readValues({ ...order.environment, ...Object.fromEntries(standIns) }, known, sources);
 }
 
-/** `environment: [NAME]` without a value. */
+/** The variables that containers inherit, written as `environment: [NAME]` without a value. */
 const inheritedIn = ({ services }: ComposeModel): readonly string[] =>
   Object.values(services).flatMap(({ environment = {} }) =>
     Object.keys(environment).filter((name) => environment[name] === null),

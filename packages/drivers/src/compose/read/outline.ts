@@ -16,7 +16,7 @@ import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles } from './paths.ts';
 import { warningsOf } from './warnings.ts';
 
-/** Each is a listener of the router. */
+/** The most TCP ports that a project may publish. Each takes a listener in the router. */
 const TCP_PORT_LIMIT = 256;
 const GRACE_LIMIT_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
@@ -176,7 +176,7 @@ function routedPorts({ opened }: GrantJudgement): Outcome<readonly PublishedPort
 /** The `pre_stop` hooks get one grace period, and the program another. */
 const longestStopMsOf = (service: ModelService): number => graceMsOf(service) * (service['pre_stop'] ? 2 : 1);
 
-/** Compose prints a duration as Go does: `1m30s`. */
+/** Parses a service's `stop_grace_period`. Compose prints it as a Go duration, such as `1m30s`. */
 function graceMsOf({ stop_grace_period: period }: ModelService): number {
   if (typeof period !== 'string') return DEFAULT_GRACE_MS;
   const parts = [...period.matchAll(/([\d.]+)(ms|[hms])/g)];

@@ -3,9 +3,12 @@ import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { Unstaged } from '@idunn/release';
 
-/** Neither YAML nor an env file, so Compose fails if it reads one after all. */
+/** The content of a file that was not staged. It is neither YAML nor an env file, so Compose fails if it reads one. */
 const PLACEHOLDER = '`not staged`\n';
-/** No machine has this path. A mount of such a link is refused, and does not become an empty directory. */
+/**
+ * The target of a link that was not staged. No machine has this path. A mount of such a link is refused, and does not
+ * become an empty directory.
+ */
 const OUTSIDE = '/.idunn/outside';
 const FILES_AT_ONCE = 256;
 

@@ -1,4 +1,4 @@
-// Compose reads whatever files a repository names, so it runs where there are no others (I11).
+// Runs Compose in a sandbox with only the project's files, because it reads any file that a repository names (I11).
 import { spawn } from 'node:child_process';
 import { realpath } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
@@ -68,7 +68,7 @@ export async function runSandboxed(
   return isPastLimit(ended) ? refused(pastLimit()) : ok(ended);
 }
 
-/** Bubblewrap reports a signal as 128 and its number. Go's runtime exits with 2 when it gets no memory. */
+/** Bubblewrap reports a signal as 128 plus its number. Go's runtime exits with 2 when it gets no memory. */
 const isPastLimit = ({ code, stderr }: ProgramEnd): boolean =>
   code === null || code > 128 || (code === 2 && /^(?:fatal error|runtime): /m.test(stderr));
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { emptied, isBelow, type Mount, readOnly } from '@idunn/system';
 import { TREE_PATH } from '../names.ts';
 
-/** The largest real compose files have about 100 KiB. */
+/** The size limit of a file that Idunn reads. The largest real compose files have about 100 KiB. */
 export const FILE_LIMIT_BYTES = 1_024 ** 2;
 
 /** What Git has at a path of the tree. `outside` is a link that leads out of it, or a path through such a link. */

@@ -60,7 +60,7 @@ export function developmentWarnings(
 const isSources = (inTree: string, context = ''): boolean =>
   inTree === '' || context.endsWith(`/${inTree}`) || /(?:^|\/)src$/.test(inTree);
 
-/** Variables that were set in vain. With a tracked `.env` or further files, a text that was not read may name them. */
+/** The variables that are set but never used. With a tracked `.env` or included files, Idunn cannot tell. */
 function unusedVariables({ reading: { project, values }, text, hasDotEnv, template }: Inspection): readonly string[] {
   if (project.dockerfile !== undefined || hasDotEnv || template || /^include\b|\bextends\b/m.test(text)) return [];
   const inFiles = Object.values(project.untracked).flatMap((file) => ('variables' in file ? file.variables : []));

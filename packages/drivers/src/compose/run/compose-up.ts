@@ -20,7 +20,7 @@ const FINISH_MS = 10_000;
 const PROGRESS = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^\s*$/;
 /** Compose reads a secret or config from its own environment, where a name such as LD_PRELOAD would steer it (I11). */
 const FILE_VARIABLE_PREFIX = 'IDUNN_FILE_';
-/** By engine. Without limits, Docker's default log driver fills the disk. */
+/** The cached default log driver of each engine. Without limits, Docker's default log driver fills the disk. */
 const logDrivers = new WeakMap<object, string>();
 
 /**

@@ -12,7 +12,7 @@ export interface DigestInputs {
   readonly contentAt: (path: string) => Digest | null;
 }
 
-/** Goes through JSON, which drops the fields that are `undefined`. */
+/** The digest of a value. The round trip through JSON drops the fields that are `undefined`. */
 export const digestOf = (value: unknown): Digest => digestJson(JSON.parse(JSON.stringify(value)));
 
 /** Labels each service with a digest of all that its containers are made from. */

@@ -1,4 +1,4 @@
-// The engine's calls about the containers of one placement.
+// The calls of Docker's API about the containers of one placement: the live project, or a copy.
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, textOf } from '../../runtime/containers/http.ts';
@@ -45,13 +45,13 @@ export interface ProjectContainer {
   readonly service: string;
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Also while it is paused. */
+  /** True also while the container is paused. */
   readonly isRunning: boolean;
   readonly isPaused: boolean;
   readonly pid: number;
   readonly exitCode: number;
   readonly wasOutOfMemory: boolean;
-  /** On the wall clock. */
+  /** When the container's last run began, by the wall clock. */
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   /** `null` without a health check. `status` is `starting`, `healthy` or `unhealthy`. */
@@ -75,7 +75,7 @@ export const labelFilter = (wanted: Readonly<Record<string, string>>): { readonl
   filters: JSON.stringify({ label: Object.entries(wanted).map(([name, value]) => `${name}=${value}`) }),
 });
 
-/** `null` if it does not exist. */
+/** Reads one container. Returns `null` if it does not exist. */
 export function inspectContainer({ engine }: WithEngine, id: string): Promise<Outcome<ProjectContainer | null>> {
   return call(engine.socket, { method: 'GET', path: `/containers/${id}/json`, allow: [404] }, async (answer) => {
     const text = await textOf(answer);
@@ -95,7 +95,8 @@ export async function containersWith(
   const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
   const found: ProjectContainer[] = [];
-  // Under plain Compose, a `container_name` may look like any other.
+  // Only in Idunn's own projects can a build's container be told by its name. Plain Compose allows any
+  // `container_name`.
   const isPlacement = wanted[LABEL.project]?.startsWith('idunn') === true;
   const own = listed.value.filter(({ Names }) => !(isPlacement && Names?.some(isOfBuild)));
   for (const one of await Promise.all(own.map(({ Id }) => inspectContainer(context, Id)))) {
@@ -141,7 +142,7 @@ export async function lastLines(
   count: number,
   redact: (text: string) => string,
 ): Promise<readonly string[]> {
-  // Not `since` its start: the engine notes that time after the program has begun to print.
+  // Do not filter with `since`, because the engine notes the start time after the program has begun to print.
   const query = { stdout: 'true', stderr: 'true', tail: String(count) };
   const read = await call(engine.socket, { method: 'GET', path: `/containers/${id}/logs`, query }, async (answer) => {
     if (hasTerminal) return textOf(answer);

@@ -52,7 +52,10 @@ export class ContainerFeed implements Disposable {
     return pause(this.#context.timers, ms, AbortSignal.any([signal, this.#changed.signal]));
   }
 
-  /** False also if its exit was not seen. A server exits with 0 too, when the engine or an operator stops it. */
+  /**
+   * Whether a container was seen to exit without a signal. The exit code cannot tell: a stopped server exits with 0
+   * too.
+   */
   endedByItself(id: string): boolean {
     return this.#signalled.get(id) === false;
   }

@@ -1,4 +1,4 @@
-// The decisions of a start. Pure.
+// Decides, while a project starts, what to start next, what to wait for, and whether a crash is a failure. Pure.
 import type { ServiceOutline } from './outline.ts';
 import { closureOf, policyRestarts } from './services.ts';
 
@@ -9,11 +9,13 @@ export const START_LIMITS = {
   courtesyMs: 20_000,
   /** For this long after its start, a container that is not up yet excuses the crashes of others. */
   comingUpMs: 90_000,
-  /** A container fails after so many crashes that nothing excuses. */
+  /** A container counts as failed after this many unexcused crashes. */
   crashes: 3,
   /** Beside other new containers, those crashes must also span this time. */
   crashingMs: 10_000,
-  /** That time for a container that had no such crash on the copy. Visitors wait meanwhile. */
+  /**
+   * Replaces `crashingMs` for a container that did not crash in the rehearsal. It is shorter, because visitors wait.
+   */
   steadyCrashingMs: 2_000,
   /** How long the website may listen only on its loopback. A start script may run a temporary server there. */
   loopbackMs: 20_000,
@@ -30,9 +32,9 @@ export interface StartupExit {
   /** How many of its crashes nothing excused, this one included, and how long ago the first of them was. */
   readonly crashes: number;
   readonly crashingMs: number;
-  /** Something that it may need has just been started, and `coming`: is not up yet. */
+  /** The state of the newly started containers that this one may need. `coming` means that one is not up yet. */
   readonly others: 'none' | 'up' | 'coming';
-  /** In this release's trial, it came up without a crash that nothing excused. */
+  /** Whether the container came up without an unexcused crash in this release's rehearsal. */
   readonly wasSteadyOnCopy: boolean;
 }
 
@@ -69,7 +71,7 @@ export interface RunFacts {
   readonly health: 'none' | 'pending' | 'passed';
   readonly listens: boolean;
   readonly hasCrashed: boolean;
-  /** Its failure fails the start. */
+  /** Whether a failure of this container fails the whole start. */
   readonly isRequired: boolean;
   readonly isCopy: boolean;
   /** An earlier container of this service has completed. */
@@ -84,7 +86,7 @@ export function awaitedOf(service: ServiceOutline, facts: RunFacts): string | nu
   if (health === 'pending' && (isRequired || isYoung)) return 'has not passed its health check';
   if (health === 'passed' || service.isWebsite) return null;
   if (service.isServer && !listens && isYoung) return 'does not listen yet';
-  // Nothing else shows whether a worker works. Only on a copy does nobody wait meanwhile.
+  // A worker has no port, so only staying alive shows that it works. Wait for that on a copy, or after a crash.
   const isOnProbation = isRequired && !listens && (isCopy || hasCrashed);
   return isOnProbation && ageMs < START_LIMITS.settledMs ? 'has only just started' : null;
 }

@@ -28,7 +28,10 @@ function withResource(service: ModelService, table: 'limits' | 'reservations', v
   return { ...service, deploy: { ...deployOf(service), resources: merged } };
 }
 
-/** Docker refuses a limit below the reservation, or above the limit that includes swap. */
+/**
+ * Sets a service's memory limit, and adjusts the related limits. Docker refuses a limit below the reservation, or above
+ * the limit that includes swap.
+ */
 function withMemory(service: ModelService, memory: number): ModelService {
   const withSwap = Number(service['memswap_limit']);
   const swap = withSwap > 0 && withSwap < memory && { memswap_limit: memory };

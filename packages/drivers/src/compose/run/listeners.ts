@@ -19,7 +19,7 @@ export function listenerIn(row: string): ListeningPort | 'other' | 'connection' 
   return state === LISTENS ? { port: Number.parseInt(port, 16), isLoopback: LOOPBACK.test(address) } : 'connection';
 }
 
-/** Empty if the process is gone. */
+/** The listening ports in a process's network. The list is empty if the process is gone. */
 export async function listenersOf(pid: number): Promise<readonly ListeningPort[]> {
   const read = async (table: string): Promise<readonly ListeningPort[]> => {
     const found: ListeningPort[] = [];

@@ -10,7 +10,7 @@ export type SyncManifest = ReadonlyMap<string, readonly (TrackedEntry | null)[]>
 export interface Change {
   readonly path: string;
   readonly earlier: readonly (TrackedEntry | null)[];
-  /** `null` if the release no longer has it. */
+  /** What the release has at the path, or `null` if it no longer has the path. */
   readonly wanted: TrackedEntry | null;
 }
 
@@ -31,7 +31,7 @@ export function changesOf(
 export interface OnDisk {
   /** `null` if nothing is there. */
   readonly entry: TrackedEntry | null;
-  /** It is a SQLite database. `isOpen`: newer writes are in a journal beside it. */
+  /** Set if the file is a SQLite database. `isOpen` means that newer writes are in a journal beside it. */
   readonly database: { readonly isOpen: boolean } | null;
 }
 
@@ -39,12 +39,15 @@ export type SyncAction =
   | 'leave'
   | 'remove'
   | 'write'
-  /** Both changed it. The container's version is moved aside, and the release's takes its place. */
+  /**
+   * Git and a container both changed the file. The container's version is moved aside, and the release's takes its
+   * place.
+   */
   | 'displace'
-  /** Both changed a database. The one with the live data stays. */
+  /** Git and a container both changed a database. The version with the live data stays. */
   | 'keep-data';
 
-/** A container's `chmod` is no change of the content. */
+/** An entry without its executable bit, because a container's `chmod` does not change the content. */
 const contentOf = (entry: TrackedEntry | null): TrackedEntry | null => entry?.replace(/^executable:/, 'file:') ?? null;
 
 export function actionFor({ earlier, wanted }: Change, { entry, database }: OnDisk): SyncAction {

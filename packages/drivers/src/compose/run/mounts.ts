@@ -55,7 +55,7 @@ export async function checkVolumes(
   return lost === undefined ? ok(known) : gone(placement, lost.path);
 }
 
-/** The containers that mount a changed file must be gone. */
+/** Creates and updates the mounted paths. The caller must first remove the containers that mount a changed file. */
 export async function prepareMounts(context: ComposeContext, project: RunnableProject): Promise<Outcome<'prepared'>> {
   const { placement, target } = project;
   const tree = context.artifactPath(project.release, PROJECT_ARTIFACTS.tree);
@@ -83,7 +83,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   return ok('prepared');
 }
 
-/** A container may delete such a directory, and Docker would make it again. */
+/** Whether a path lies in another writable mount. A container may delete it there, and Docker would create it again. */
 const isInOtherMount = (path: string, mounts: readonly MountedPath[]): boolean =>
   mounts.some((other) => other.isWritable && Boolean(below(other.path, path)));
 
@@ -101,14 +101,17 @@ async function isDirectoryAt({ data }: ProjectPlacement, path: string): Promise<
   return there.isWhole && there.found?.status.isDirectory() === true;
 }
 
-/** Any user of a container may read an upload. On the machine, its directory keeps everybody but root away. */
+/**
+ * Writes the uploaded files. Any user of a container may read an upload. On the machine, its directory keeps everybody
+ * but root away.
+ */
 async function placeUploads({ placement, uploads }: RunnableProject, mounts: readonly MountedPath[]): Promise<void> {
   const directory = join(placement.privateDirectory, 'uploads');
   await makeDirectory(directory);
   const existing = new Set((await namesIn(directory)).map((name) => join(directory, name)));
   for (const [inTree, content] of uploads) {
     const file = uploadFile(placement, inTree, content);
-    // A running container may have this very file mounted.
+    // Do not rewrite a file that exists, because a running container may have it mounted.
     if (!existing.delete(file)) await placeReadable(file, content);
     const inData = join('files', inTree);
     if (!mounts.some(({ path, kind }) => kind === 'bind' && below(path, inData))) continue;

@@ -10,10 +10,10 @@ import { labelsOf } from './rewrite.ts';
 import { countOf, lendersOf, mapValues } from './services.ts';
 import { below, bound, deviceOf, pathsOf } from './storage.ts';
 
-/** Of the engine and of Compose. */
+/** The oldest versions of Docker's API and of Compose that can mount a volume's subpath. */
 const LEAST = { api: [1, 45], compose: [2, 26] } as const;
 const VERSION_MS = 60_000;
-/** No container can replace these, because none mounts the data directory itself. */
+/** No container can replace these directories, because none mounts the data directory itself. */
 const ROOTS = ['files', 'beside'];
 const FILE_FOLDERS = { secrets: '/run/secrets', configs: '/' } as const;
 
@@ -72,7 +72,7 @@ function isAtLeast(version: string, [major, minor]: readonly [number, number]): 
   return first > major || (first === major && second >= minor);
 }
 
-/** By Compose program. Only a yes is remembered, so an upgrade takes effect at once. */
+/** The Compose programs that support subpaths. A "no" is not cached, so an upgrade takes effect at once. */
 const capable = new WeakSet<object>();
 
 export async function hasSubpaths(context: ComposeContext): Promise<boolean> {
@@ -87,7 +87,10 @@ export async function hasSubpaths(context: ComposeContext): Promise<boolean> {
   return true;
 }
 
-/** With an older Docker or Compose, only the check before each start protects such a mount. */
+/**
+ * Mounts nested paths as subpaths where that is supported. With an older Docker or Compose, only the check before each
+ * start protects such a mount.
+ */
 export async function guardNestedMounts(
   context: ComposeContext,
   model: ComposeModel,

@@ -3,7 +3,7 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { isErrno } from '@idunn/kernel';
 import { type Pinned, pin } from '@idunn/kernel/ownership';
 
-/** As in a clone that root made with the usual umask. The daemon's own umask is stricter. */
+/** The file modes of a clone that root made with the usual umask. The daemon's own umask is stricter. */
 export const MODES = { directory: 0o755, executable: 0o755, file: 0o644 } as const;
 
 export const stepsOf = (path: string): readonly string[] => path.split('/').filter((name) => !['', '.'].includes(name));

@@ -24,7 +24,7 @@ import {
   writtenIpam,
 } from './subnets.ts';
 
-/** Another program may take a subnet between the search and the creation. */
+/** How many subnets are tried, because another program may take one between the search and the creation. */
 const SUBNET_ATTEMPTS = 8;
 const ADDRESSES_FILE = 'addresses.json';
 
@@ -42,9 +42,9 @@ const volumesSchema = z.object({
 });
 const poolsSchema = z.object({ DefaultAddressPools: z.array(z.object({ Base: z.string() })).nullish() });
 const addressesSchema = z.object({
-  /** By the network's key in the model. */
+  /** Each network's subnet, by the network's key in the model. */
   subnets: z.record(z.string(), z.string()).default({}),
-  /** The last number of each service's addresses. */
+  /** The last octet of each service's IP addresses. */
   numbers: z.record(z.string(), z.int()).default({}),
 });
 
@@ -142,13 +142,13 @@ async function createVolume(context: WithEngine, placement: ProjectPlacement, ke
   const Labels = labelsFor(volume, placement, 'volume', key);
   const body = { Name: volume.name, Driver: volume.driver ?? 'local', DriverOpts: plain(volume.driver_opts), Labels };
   const made = await readJson(context, { method: 'POST', path: '/volumes/create', body }, z.object({ Labels: texts }));
-  // The engine answers with a volume that has the name already, and that one may lead to other data.
+  // Check the label. If the name is taken, the engine returns the existing volume, which may hold other data.
   if (!made.ok || made.value.Labels?.[RUN_LABEL.digest] === Labels[RUN_LABEL.digest]) return made;
   const remedy = `Remove the containers that docker ps -a --filter volume=${volume.name} lists, and then the volume.`;
   return refused(refusal('container-engine-refused', `Another volume is named ${volume.name}.`, { remedy }));
 }
 
-/** Returns the network's subnets. */
+/** Creates a network, and returns its subnets. */
 async function createNetwork(
   context: ComposeContext,
   placement: ProjectPlacement,
@@ -189,7 +189,10 @@ async function createNetwork(
   return refused(refusal('container-engine-refused', `No subnet is free for the network ${key}.`, { remedy }));
 }
 
-/** A project that is down keeps its subnets, because its route may still lead to an address in them. */
+/**
+ * Lists the free subnets. A project that is down keeps its subnets, because its route may still lead to an address in
+ * them.
+ */
 async function candidateSubnets(context: ComposeContext, own: string | undefined): Promise<Outcome<readonly string[]>> {
   const projects = dirname(projectDirectory(context, 'any'));
   const [networks, info, routes, reserved] = await Promise.all([

@@ -37,14 +37,14 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
     // The router serves the TCP ports.
     const ports = placement.isCopy ? [] : (service.ports ?? []).filter(({ protocol = 'tcp' }) => protocol !== 'tcp');
     const needs = [...conditionsOf(model, name).keys()].join(' ');
-    // It has the form of a container's id, which is Docker's default.
+    // The host name looks like a container's id, as Docker's default does.
     const hostname = digestBytes(`${placement.target}\0${name}`).slice(7, 19);
     return {
       ...(keepsHostname(service, images[name]) && { hostname }),
       ...without(service, ...SPENT_KEYS, 'container_name', 'ports'),
       image: images[name]?.id,
       pull_policy: 'never',
-      // The engine would start the container at a boot, without the lease (I1).
+      // With a restart policy, Docker would start the container at boot, without the lease (I1).
       restart: 'no',
       ...(service['deploy'] !== undefined && { deploy: without(deployOf(service), 'restart_policy') }),
       ...(ports.length > 0 && { ports }),
@@ -63,8 +63,9 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
 }
 
 /**
- * A server such as RabbitMQ files its data under its host name. Docker keeps a container over a boot, and Idunn makes a
- * new one, which would start empty. A program with the engine's socket may take its host name for its container's id.
+ * Whether a service gets a fixed host name. A server such as RabbitMQ files its data under its host name. Docker keeps
+ * a container over a boot, and Idunn makes a new one, which would start empty. A program with the engine's socket may
+ * take its host name for its container's id.
  */
 function keepsHostname(service: ModelService, image: ProjectImage | undefined): boolean {
   const isStockServer = image !== undefined && image.name !== null && image.volumes.length > 0;
@@ -75,7 +76,7 @@ function keepsHostname(service: ModelService, image: ProjectImage | undefined): 
   );
 }
 
-/** A `container_name` would be taken by the first placement, so it becomes an alias. */
+/** Turns a `container_name` into a network alias, because the live project and a copy cannot both have that name. */
 function networksOf({ networks, container_name: name }: ModelService, { isCopy }: ProjectPlacement) {
   return mapValues(networks, (given) => {
     const options = isCopy ? without(given ?? {}, 'ipv4_address', 'ipv6_address') : (given ?? {});

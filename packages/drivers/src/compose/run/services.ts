@@ -9,7 +9,10 @@ export const RUN_LABEL = {
   needs: 'idunn.compose.needs',
   /** The paths of its configs and secrets, one on each line. Compose copies some in, and they are no data. */
   given: 'idunn.compose.given',
-  /** It was started beside the container that it replaces. Compose numbers it on, although it is no further one. */
+  /**
+   * Marks a container that started beside the one it replaces. Compose gives it the next number, as if it were a
+   * replica.
+   */
   successor: 'idunn.compose.successor',
 } as const;
 
@@ -17,9 +20,9 @@ export const RUN_LABEL = {
 export const DEFAULT_GRACE_MS = 10_000;
 
 export interface RestartPolicy {
-  /** `unset`: the file names none. */
+  /** When the container is restarted. `unset` means that the compose file names no policy. */
   readonly when: 'unset' | 'no' | 'on-failure' | 'always';
-  /** How often a failure is repeated at most. */
+  /** The most restarts after a failure, or `null` for no limit. */
   readonly attempts: number | null;
 }
 
@@ -33,7 +36,7 @@ export const deployOf = (service: ModelService): Deploy => service['deploy'] ?? 
 
 export const countOf = (service: ModelService): number => Number(service['scale'] ?? deployOf(service).replicas ?? 1);
 
-/** As in Compose, `deploy.restart_policy` overrides `restart`. */
+/** Reads a service's restart policy. As in Compose, `deploy.restart_policy` overrides `restart`. */
 export function policyOf(service: ModelService): RestartPolicy {
   const ofDeploy = deployOf(service).restart_policy;
   const [word, count] = ofDeploy ? [ofDeploy.condition ?? 'any', ofDeploy.max_attempts] : wordsOf(service.restart);

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 
 /** The number of `rt_sigtimedwait`. While a thread waits in it, as in tini, its signals do not show as blocked. */
 const SIGTIMEDWAIT = ({ x64: '128', arm64: '137' } as Readonly<Record<string, string>>)[process.arch];
-/** A thread may be between two waits when it is looked at. */
+/** How often a process is checked, because one check may catch a thread between two waits. */
 const LOOKS = 3;
 
 /** `null` for a signal that has no plain name or number. */
@@ -19,7 +19,7 @@ export function expectsSignal(status: string, signal: number): boolean {
   return masks.some((mask) => mask === undefined || ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n);
 }
 
-/** True also if that cannot be told. */
+/** Whether a process handles or blocks a signal. Returns true if that cannot be told. */
 export async function hasHandler(pid: number, name: string): Promise<boolean> {
   const signal = signalNumber(name);
   return signal === null || expectsSignal(await readFile(`/proc/${pid}/status`, 'utf8').catch(() => ''), signal);

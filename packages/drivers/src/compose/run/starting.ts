@@ -10,7 +10,7 @@ import { checkMounts } from './mounts.ts';
 import type { ServiceOutline } from './outline.ts';
 
 const RESTART_MS = { first: 100, longest: 2_000 } as const;
-/** The pause between two of Idunn's runs of a health check is a quarter of the container's age, within these. */
+/** The bounds of the pause between Idunn's own runs of a health check. It is a quarter of the container's age. */
 const CHECK_MS = { shortest: 200, longest: 3_000 } as const;
 
 export interface ContainerFinding {
@@ -50,7 +50,7 @@ export class StartingContainer {
   readonly #firstSeenMs: number;
   #restarts = 0;
   readonly #crashesAtMs: number[] = [];
-  /** The following are about the run that began at this time. */
+  /** The start time of the run that the fields below describe. */
   #runAtMs = Number.NaN;
   #exit: { readonly verdict: ReturnType<typeof afterExit>; readonly restartAtMs: number } | null = null;
   #check: { state: 'idle' | 'running' | 'passed'; dueMs: number; hasFailed: boolean } = idle();
@@ -64,18 +64,18 @@ export class StartingContainer {
     this.#firstSeenMs = context.clock.monotonicMs();
   }
 
-  /** It has crashed in this start, and has not been seen to work since. */
+  /** Whether the container has crashed in this start, and has not been seen to work since. */
   get isCrashing(): boolean {
     if (this.#exit !== null) return this.#exit.verdict !== 'completed';
     return this.#restarts > 0 && !this.#listens && this.#check.state !== 'passed';
   }
 
-  /** It has not crashed in this start, except while something that it may need was coming up. */
+  /** Whether the container has not crashed in this start, except while something that it may need was coming up. */
   get isSteady(): boolean {
     return this.#crashesAtMs.length === 0;
   }
 
-  /** Whether it may still become what another container needs. */
+  /** Whether the container is still starting, so that others may be failing only because they need it. */
   isComingUp(container: ProjectContainer): boolean {
     const { isServer, isOneOff, policy } = this.#service;
     const sinceMs = this.#context.clock.monotonicMs() - this.#firstSeenMs;
@@ -103,7 +103,7 @@ export class StartingContainer {
     this.#listens ||= await listensOutward(pid);
     const isHealthy = this.isHealthy(container);
     if (!isHealthy) this.#checkHealth(container);
-    // The engine's word may be as old as its interval.
+    // Docker's `unhealthy` may be a whole interval old, so Idunn's own run of the check must have failed too.
     if (!isHealthy && health?.status === 'unhealthy' && this.#check.hasFailed) {
       return { standing: 'failed', text: `fails its health check${health.output && `: ${health.output.trim()}`}` };
     }

@@ -16,15 +16,15 @@ import { removeContainers, stopContainer } from './stop.ts';
 import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
 import { type ContainerAddress, findAddress } from './website.ts';
 
-/** The pause between two looks is a fiftieth of the time since the last container was started, within these. */
+/** The bounds of the polling interval. It is a fiftieth of the time since the last container was started. */
 const LOOK_MS = { shortest: 15, longest: 250 } as const;
-/** How old the engine's word may be, if no event has come since. */
+/** How long a reading of the containers is reused if no event has come since. */
 const READ_AGAIN_MS = 1_000;
 /** No start takes longer, whatever the caller's deadline. */
 const START_LIMIT_MS = 6 * 3_600_000;
-/** A presence carries 1,000 characters, and the last line usually says the most. */
+/** How much of a failed container's log is kept and quoted. A presence report carries at most 1,000 characters. */
 const LINES = { kept: 40, quoted: 8, quotedCharacters: 700 } as const;
-/** From the worst to the best. */
+/** The states of a service during a start, from the worst to the best. */
 const STANDINGS: readonly ServiceProgress[] = ['failed', 'unstarted', 'started', 'healthy', 'completed'];
 
 const skippedWarning = (names: readonly string[]): string =>
@@ -116,7 +116,10 @@ export class Startup {
     return removed.ok ? this.#launch(names, undefined) : removed;
   }
 
-  /** A restart goes on without a container that the engine cannot start, as for a device that a boot has lost (I9). */
+  /**
+   * Starts these services. A restart goes on without a container that the engine cannot start, as for a device that a
+   * boot has lost (I9).
+   */
   async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
     const started = await recordingFirstStart(this.#context, project.placement, signal, () =>
@@ -225,7 +228,7 @@ export class Startup {
     if (isLeftBehind && container.isRunning) await stopContainer(this.#context, container, DEFAULT_GRACE_MS);
   }
 
-  /** Two containers that both crash must not excuse each other. */
+  /** The state of the containers that a service may need. Two containers that both crash must not excuse each other. */
   #othersOf(service: ServiceOutline, all: readonly ProjectContainer[]): 'none' | 'up' | 'coming' {
     const others = all.filter((one) => {
       const need = needOf(this.#services, service, one.service);
@@ -236,7 +239,7 @@ export class Startup {
     return others.some((one) => this.#starting.get(one.id)?.isComingUp(one) ?? one.isRunning) ? 'coming' : 'up';
   }
 
-  /** An app usually fails because its database has, and only the database says why. */
+  /** Finds the service to blame. An app often fails because its database has, and only the database's log says why. */
   #causeOf(service: ServiceOutline): ServiceOutline {
     const isCause = ({ name }: ServiceOutline): boolean => {
       const { standing, container } = this.#findings.get(name) ?? {};
@@ -294,7 +297,7 @@ export class Startup {
     if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
     if (!placement.isCopy) {
       for (const warning of warnings) this.#context.warn(warning, target);
-      // What runs now is no one-off, even if it once ended by itself.
+      // A service that still runs is not a one-off, even if it once exited by itself.
       const running = this.#services.filter((one) => this.#launched.has(one.name) && !completed.includes(one));
       await updateLedger(placement, (ledger) => ({
         ...withOneOffs(

@@ -1,4 +1,4 @@
-// Leads every volume and every mounted path of a model into a placement. Pure.
+// Rewrites a model's volumes and mounted paths, so that they point into a placement's data directory. Pure.
 import { join, posix, relative } from 'node:path';
 import { digestBytes } from '@idunn/kernel';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
@@ -22,7 +22,10 @@ export function below(root: string, path: string): string | null {
   return inside === '..' || inside.startsWith('../') ? null : inside;
 }
 
-/** The name changes with the content, so a container that mounts the file is replaced when it changes. */
+/**
+ * The path of an uploaded file. The name changes with the content, so a container that mounts the file is replaced when
+ * it changes.
+ */
 export const uploadFile = ({ privateDirectory }: ProjectPlacement, inTree: string, content: Buffer): string =>
   join(privateDirectory, 'uploads', digestBytes(Buffer.concat([Buffer.from(`${inTree}\0`), content])).slice(7, 39));
 
@@ -61,7 +64,7 @@ export function pathsOf(model: ComposeModel, service: ModelService): readonly Mo
 export const filesNamedBy = (service: ModelService, section: 'secrets' | 'configs'): readonly string[] =>
   ((service[section] ?? []) as readonly { readonly source: string }[]).map(({ source }) => source);
 
-/** An anonymous volume is known by its service and its path, so the next container finds it again. */
+/** Names an anonymous volume after its service and its path, so that the next container finds it again. */
 export function anonymousVolume(service: string, target: string): string {
   const words = target.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 60);
   return `${service}${words}-${digestBytes(`${service}\0${target}`).slice(7, 13)}`;
@@ -97,7 +100,7 @@ export function placeStorage(written: ComposeModel, storage: Storage): ComposeMo
   return { ...written, services, volumes, secrets: files(written.secrets), configs: files(written.configs) };
 }
 
-/** Takes and gives a path as it stands in a model. */
+/** Maps a path to its place in the placement. Both the argument and the result are escaped as in a model. */
 function placed(path: string, { placement, uploads, resolve }: Storage): string {
   const place = placeOfPath(unescaped(path));
   if (place.kind === 'host') return path;

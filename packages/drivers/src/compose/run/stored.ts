@@ -1,4 +1,4 @@
-// The small files in which this part remembers things.
+// Reads and writes the driver's small JSON files, such as the ledger of what is known about a project's data.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno, parseJsonOrNull, replaceFile, Turns } from '@idunn/kernel';
@@ -18,7 +18,7 @@ export async function readStored<T>(file: string, schema: z.ZodType<T>): Promise
   return read.data;
 }
 
-/** A copy is of no use after a power cut, so nothing of it is synced to the disk. */
+/** Writes a value as JSON. For a copy it skips the sync to disk, because a copy is of no use after a power cut. */
 export async function writeStored(
   file: string,
   value: unknown,
@@ -59,7 +59,7 @@ const ledgerSchema = z.object({
   upgrading: z.string().optional(),
   /** The project of plain Compose from which the data was taken over. */
   movedFrom: z.string().optional(),
-  /** A digest of when its containers had last started, at the time of the copy. */
+  /** A digest of when the old project's containers had last started, at the time of the copy. */
   oldStarts: z.string().optional(),
   /** Whether a live container may have run on the data since that copy. */
   mayHaveRun: z.boolean().optional(),

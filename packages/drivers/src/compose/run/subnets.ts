@@ -5,8 +5,9 @@ import { countOf, networkOwnerOf } from './services.ts';
 import type { Resource } from './storage.ts';
 
 /**
- * Docker gives each network a /16 and runs out after 31. Idunn cuts /24s from one of these instead. They lie in
- * Docker's own range, which many programs trust for a proxy, apart from the blocks that Docker and AWS take first.
+ * The default address pools. Docker gives each network a /16 and runs out after 31. Idunn cuts /24s from one of these
+ * instead. They lie in Docker's own range, which many programs trust for a proxy, apart from the blocks that Docker and
+ * AWS take first.
  */
 const DEFAULT_POOLS = [27, 29, 23, 24, 26, 22].map((second) => `172.${second}.0.0/16`).concat('10.213.0.0/16');
 const SUBNET_SIZE = 256;
@@ -21,7 +22,7 @@ interface Range {
   readonly size: number;
 }
 
-/** `null` for anything but an IPv4 subnet. */
+/** The address range of an IPv4 subnet, or `null` for any other text. */
 function rangeOf(subnet: string): Range | null {
   const [, address, bits] = /^(\d+\.\d+\.\d+\.\d+)\/(\d+)$/.exec(subnet) ?? [];
   if (address === undefined) return null;

@@ -116,7 +116,10 @@ class Merge {
     this.#conflicts.push(`${path} changed in Git and in a container. The container’s version is now ${aside}.`);
   }
 
-  /** The draft is made where no container can reach it. It takes the owner that a container gave the earlier file. */
+  /**
+   * Writes one tracked path. The temporary file lies where no container can reach it, and gets the owner of the old
+   * file.
+   */
   async #write(name: string, path: string, wanted: TrackedEntry): Promise<void> {
     const { placement, tree } = this.#sync;
     if (wanted === DIRECTORY) {

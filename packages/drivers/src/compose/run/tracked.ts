@@ -52,7 +52,7 @@ export async function fileDigest(path: string): Promise<string> {
 
 export const linkEntry = (destination: string): TrackedEntry => `link:${digestBytes(destination).slice(7)}`;
 
-/** A release never changes, so a switch finds the listings that its trial made. */
+/** The cache of listings. A release never changes, so a deployment reuses the listings of its rehearsal. */
 const listings = new Map<string, TrackedListing>();
 
 /** What is tracked at a path without links, and below it. Empty if nothing is. */

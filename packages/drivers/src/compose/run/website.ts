@@ -51,7 +51,7 @@ export function choosePort({ named, exposed, listeners, ageMs }: PortFacts): num
   return likeliest(open.filter((port) => exposed.includes(port))) ?? likeliest(open) ?? any ?? declared ?? null;
 }
 
-/** Pure. */
+/** Describes whether the container listens at the address. Pure. */
 export function findingOf(address: ContainerAddress | null, listeners: readonly ListeningPort[]): AddressFinding {
   const own = listeners.filter(({ port }) => port === address?.port);
   if (address === null) return { kind: 'waiting', address, text: 'listens on no TCP port' };

@@ -9,7 +9,7 @@ import { listensOutward } from '../run/listeners.ts';
 import { removeContainers, stopContainer } from '../run/stop.ts';
 import { type CopiedServer, runSql } from './servers.ts';
 
-/** A server first recovers, or creates its files. */
+/** How long to wait for a database server, which first recovers or creates its files. */
 const SERVER_WAIT = { limitMs: 300_000, lookMs: 250 } as const;
 const STOP_MS = 60_000;
 const QUOTED_LINES = 3;
@@ -37,7 +37,10 @@ export const inside =
   async (argv, options = {}) =>
     runIn(copy.context, (await running(copy, service)).id, argv, options, copy.signal);
 
-/** While an image's init scripts run, its server answers on its socket, but does not listen in the network yet. */
+/**
+ * Waits until a server is ready. While an image's init scripts run, its server answers on its socket, but does not
+ * listen in the network yet.
+ */
 export async function untilAnswering(copy: RunningCopy, server: CopiedServer): Promise<void> {
   const [{ clock, timers }, { service }] = [copy.context, server];
   let failure: unknown = new Error(`${service} does not listen on the copy`);
@@ -62,7 +65,7 @@ export async function stopAll({ context, project }: RunningCopy): Promise<void> 
   await Promise.all(all.map(async (container) => orThrow(await stopContainer(context, container, STOP_MS))));
 }
 
-/** A program that ends in good order may write back what it had read before the scrub. */
+/** Kills the other containers. After a graceful stop, a program might write back data that it read before the scrub. */
 export async function killExcept({ context, project }: RunningCopy, services: readonly string[]): Promise<void> {
   const all = orThrow(await containersOf(context, project.placement.name));
   const others = all.filter(({ service }) => !services.includes(service));

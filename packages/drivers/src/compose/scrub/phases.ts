@@ -52,7 +52,7 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
   const website = websiteOf(project) ?? '';
   const container = job.project.container ?? website;
   const needed = withDependencies(project.model, [container]);
-  // A worker would write real data from its queue into the scrubbed rows.
+  // Kill the other containers, because a worker would write real data from its queue into the scrubbed rows.
   await killExcept(copy, [...names, ...(Array.isArray(job.scrub) ? needed : [])]);
   for (const server of servers) await untilAnswering(copy, server);
   const isScrubbed = Array.isArray(job.scrub) || job.neutralise.length > 0;
@@ -72,7 +72,7 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
 const dumpAll = ({ work }: ProjectScrub, copy: RunningCopy, servers: readonly CopiedServer[]): Promise<ServerDump[]> =>
   Promise.all(servers.map((server) => dumpServer(inside(copy, server.service), server, work)));
 
-/** A database that the scrub has not changed is one that the operator has not thought of. */
+/** Drops the databases that the scrub has not changed. The operator has not thought of them, so they hold real data. */
 function changedOnly(after: ServerDump[], before: ServerDump[], progress: ProjectScrub['progress']): ServerDump[] {
   const unchanged = new Set(before.flatMap(({ databases }) => databases).map(({ digest }) => digest));
   for (const { title, digest } of after.flatMap(({ databases }) => databases))
@@ -116,6 +116,6 @@ export function loadCopy(job: ProjectScrub, dumps: readonly ServerDump[]): Promi
 const named = <T>(name: string, work: Promise<T>): Promise<T> =>
   work.catch((error: unknown) => Promise.reject(new Error(`${name}: ${messageOf(error)}`)));
 
-/** A command's output may quote a secret (F30). */
+/** Runs `work`, and redacts its error, because a command's output may quote a secret (F30). */
 const redacting = <T>(copy: RunningCopy, work: (copy: RunningCopy) => Promise<T>): Promise<T> =>
   work(copy).catch((error: unknown) => Promise.reject(new Error(copy.project.redact(messageOf(error)))));

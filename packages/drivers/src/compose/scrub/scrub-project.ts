@@ -10,12 +10,12 @@ import { dataDirectory } from '../names.ts';
 import { readValues } from '../read/values.ts';
 import { loadCopy, type ProjectScrub, scrubCopy } from './phases.ts';
 
-/** A shorter secret, such as `postgres`, occurs in data by chance. */
+/** The shortest secret that is searched for in the data. A shorter one, such as `postgres`, occurs by chance. */
 const SEARCHED_CHARACTERS = 12;
 /** The password of a URL, or that of a line in an env file. */
 const INNER_SECRET = /:\/\/[^\s/@:]*:([^\s/@]+)@|(?:PASS|SECRET|TOKEN|KEY)\w*=["']?([^\s"']+)/g;
 
-/** The next daemon removes the files and the containers of a scrub that was killed. */
+/** Scrubs a project's backup. The next daemon removes the files and the containers of a scrub that was killed. */
 export const projectScrubber =
   (store: ProjectStore): ScrubBackup =>
   async ({ project, ...request }, outer, use) => {

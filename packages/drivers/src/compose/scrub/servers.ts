@@ -21,7 +21,7 @@ const ROLES = `SELECT format('DO $$BEGIN CREATE ROLE %I; EXCEPTION WHEN duplicat
 
 const CLIENTS = {
   postgres: {
-    // A terse error quotes no row.
+    // Errors are terse, so that no message quotes a row of data.
     query: ['--no-psqlrc', '--quiet', '--no-align', '--tuples-only', '--set=VERBOSITY=terse'],
     databases: 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate',
     execute: '-c',
@@ -105,7 +105,7 @@ export async function loadServer(run: RunInContainer, dump: ServerDump): Promise
   }
 }
 
-/** A client also exits with 0 if its input ends early. */
+/** Appends a statement that proves the whole dump was read. A client also exits with 0 if its input ends early. */
 async function* withEndMark(file: string): AsyncGenerator<Uint8Array> {
   yield* fileChunks(file);
   yield Buffer.from(`\nSELECT '${LOADED}';\n`);

@@ -1,4 +1,4 @@
-// What a trial finds out once the new version runs: its pages, its writes, and whether the old one survives.
+// What a rehearsal finds out once the new version runs: its pages, its writes, and whether the old one survives.
 import type { ReplayedPage, ReplayOrders } from '@idunn/authority';
 import { containersOf } from '../run/engine-api.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
@@ -8,13 +8,13 @@ import { sendRequests } from './requests.ts';
 import { type CopyStart, startIsolated } from './start.ts';
 import { fingerprintsOf, writtenPaths } from './written.ts';
 
-/** The old version's time on the copy, from the new one's. Its servers run already. */
+/** The old version's time limit on the copy: a multiple of the new version's start. The servers run already. */
 const OLD_START = { leastMs: 20_000, timesNew: 3 } as const;
-/** One failure of a page proves nothing. */
+/** A page is tried at least this often, because one failure proves nothing. */
 const LEAST_TRIES = 2;
 
 export interface PassedTrial extends Pick<FreshStart, 'data' | 'copyMs'> {
-  /** Of the whole project, and of the containers that the deployment starts. */
+  /** How long the whole project took to start, and how long the containers that the deployment starts took. */
   readonly startMs: number;
   readonly changedMs: number;
   readonly replayed: { readonly pages: readonly ReplayedPage[]; readonly requestsMs: number } | null;

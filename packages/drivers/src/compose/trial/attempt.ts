@@ -11,7 +11,7 @@ import { type DataFingerprints, fingerprintsOf } from './written.ts';
 export interface FreshStart extends StartedCopy {
   readonly data: DataCopy;
   readonly copyMs: number;
-  /** Of the data before the start. */
+  /** The fingerprints of the data before the start. */
   readonly fingerprints: DataFingerprints;
 }
 

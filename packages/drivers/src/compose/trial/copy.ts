@@ -1,4 +1,4 @@
-// The life of a project's copy: whose turn it is, and that nothing of it is left afterwards.
+// Gives one user at a time a project's copy, and cleans up afterwards.
 import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
@@ -12,8 +12,8 @@ import { removeResources } from '../run/resources.ts';
 import { removeContainers } from '../run/stop.ts';
 
 /**
- * The next trial writes only what differs from a kept copy. That is worth the room for large data, if the disk has
- * several times as much free.
+ * When a copy is kept, so that the next rehearsal writes only what differs. That is worth the space for large data, if
+ * the disk has several times as much free.
  */
 const KEPT = { leastBytes: 64 * 1_024 ** 2, freeTimes: 4 } as const;
 

@@ -13,7 +13,7 @@ const SHOWN = { containers: 3, linesOfFirst: 20, linesOfOthers: 5 } as const;
 const RELAPSE_MS = 1_500;
 
 export interface FailedStart {
-  /** Of `startProject`. */
+  /** The refusal that `startProject` returned. */
   readonly refusal: Refusal;
   readonly changed: readonly string[];
   readonly website: string | null;

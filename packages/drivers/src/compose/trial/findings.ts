@@ -11,7 +11,7 @@ const SWITCH_MS = 500;
 
 const NOTHING = { copiedBytes: 0, copyMs: 0, leftOut: [], migrationMs: 0, breaksOld: [], breaksNew: [] } as const;
 
-/** `advice` makes it a warning. */
+/** The findings of a rehearsal that could not be run. With `advice`, they include a warning. */
 export function untried(changed: readonly string[], because: string, advice?: string): MigrationRehearsal {
   const database: DatabaseFindings = {
     ...NOTHING,

@@ -1,7 +1,9 @@
 // What a container of a copy keeps of its definition (C2). Its mounts are judged in `isolate.ts`.
 import type { ModelService } from '../model.ts';
 
-/** These reach nothing outside the container. Any other key is dropped or rewritten, also one of a later Compose. */
+/**
+ * These keys reach nothing outside the container. Any other key is dropped or rewritten, also one of a later Compose.
+ */
 const HARMLESS = new Set(
   `command configs cpu_period cpu_quota cpus cpuset depends_on domainname entrypoint environment expose extra_hosts
   group_add healthcheck hostname image init links mem_limit mem_swappiness memswap_limit pids_limit platform profiles
@@ -13,7 +15,10 @@ const HARMLESS_CAPABILITIES = new Set(
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID IPC_LOCK KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID
   SYS_CHROOT`.split(/\s+/),
 );
-/** Such programs act on every container of the engine unless it opts out, also by the labels of its image. */
+/**
+ * Labels that keep tools such as Traefik and Watchtower away from a copy. They act on every container that does not opt
+ * out, even by the labels of its image.
+ */
 const OPTED_OUT = {
   'traefik.enable': 'false',
   'com.centurylinklabs.watchtower.enable': 'false',

@@ -11,7 +11,7 @@ import { withDependencies } from './services.ts';
 export type StandIn =
   /** A file or a directory. It may be the path itself, if nothing can be reached through it. */
   | { readonly kind: 'path'; readonly path: string; readonly isWritable: boolean }
-  /** It shows a directory's files and takes the writes. A socket or a pipe in it leads nowhere. */
+  /** An overlay shows a directory's files and takes the writes. A socket or a pipe in it leads nowhere. */
   | { readonly kind: 'overlay'; readonly volume: string; readonly options: string };
 
 export interface CopyIsolation {
@@ -23,7 +23,7 @@ export interface CopyIsolation {
   readonly standIns: ReadonlyMap<string, StandIn>;
 }
 
-/** On a merely internal network, a container still reaches the machine at the bridge's address. */
+/** The network settings of a copy. `internal` is not enough: a container could still reach the bridge's address. */
 export const NO_WAY_OUT = {
   internal: true,
   driver_opts: { 'com.docker.network.bridge.inhibit_ipv4': 'true' },

@@ -1,4 +1,4 @@
-// What earlier trials learned about a project. It only saves time, so it may be lost.
+// What earlier rehearsals learned about a project. It only saves time, so it may be lost.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '@idunn/kernel';
@@ -11,14 +11,14 @@ import { projectDirectory } from '../names.ts';
 const MEMO_MS = 7 * 86_400_000;
 
 const memoSchema = z.object({
-  /** When it was first learned, and under which settings of the rehearsal. */
+  /** When the memo was first written, and under which settings of the rehearsal. */
   atMs: z.number(),
   settings: z.string(),
   /** The services that do not work on a copy, and without which the rest does. */
   unfit: z.array(z.string()),
-  /** The last trial ended with "not tried". */
+  /** Set if the last rehearsal ended with "not tried". */
   untried: z.object({ release: z.string(), kind: z.string(), service: z.string().nullable() }).optional(),
-  /** The last trial passed, and these services did not crash in it. */
+  /** Set if the last rehearsal passed. `steady` lists the services that did not crash in it. */
   passed: z.object({ release: z.string(), steady: z.array(z.string()).readonly() }).optional(),
 });
 export type TrialMemo = z.infer<typeof memoSchema>;
@@ -32,13 +32,13 @@ async function storedMemo(machine: Machine, target: string): Promise<TrialMemo |
   return memoSchema.safeParse(parseJsonOrNull(text)).data;
 }
 
-/** The services that did not crash in the last trial, if that was the trial of this release. */
+/** The services that did not crash in the last rehearsal, if that was a rehearsal of this release. */
 export async function steadyInTrial(machine: Machine, target: string, release: string): Promise<readonly string[]> {
   const { passed } = (await storedMemo(machine, target)) ?? {};
   return passed?.release === release ? passed.steady : [];
 }
 
-/** An empty memo if there is none, or if it is too old or was learned under other settings than these. */
+/** Reads the memo. Returns an empty one if it is missing, too old, or was written under other settings. */
 export async function readMemo(machine: Machine, target: string, settings?: string): Promise<TrialMemo> {
   const memo = await storedMemo(machine, target);
   const nowMs = machine.clock.wallMs();
@@ -48,6 +48,6 @@ export async function readMemo(machine: Machine, target: string, settings?: stri
 
 const isBlank = ({ unfit, untried }: TrialMemo): boolean => unfit.length === 0 && untried === undefined;
 
-/** A full disk must not fail the trial. */
+/** Writes the memo, and ignores a failure, because a full disk must not fail the rehearsal. */
 export const writeMemo = (machine: Machine, target: string, memo: TrialMemo): Promise<void> =>
   placePrivate(fileOf(machine, target), JSON.stringify(memo)).catch(() => undefined);

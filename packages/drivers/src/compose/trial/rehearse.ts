@@ -88,7 +88,10 @@ export async function rehearseProject(
   });
 }
 
-/** A new image may have its `VOLUME` at another path, as PostgreSQL 18 does. A rollback is never refused for that. */
+/**
+ * Refuses a release that stops mounting a volume with data. A new image may have its `VOLUME` at another path, as
+ * PostgreSQL 18 does. A rollback is never refused for that.
+ */
 async function whyDropsData(
   { plan: { target }, incumbent, migrations, newState }: StateChange,
   state: StateContract,
@@ -146,7 +149,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     }
     const { failure } = tried.value;
     if (isKnown(failure, memo.untried)) return giveUp(trial, failure);
-    // It has changed since both versions failed at it, and has just had its chance.
+    // This service failed in both versions before. It was retried because it changed, so leave it out again.
     const fewer = withoutUnfit(
       shape,
       memo.unfit.filter((name) => name === failure.service),
@@ -181,7 +184,7 @@ async function giveUp(trial: Trial, failure: StartFailure, advice?: string): Pro
   const { kind, service, lastLines } = failure;
   const isCompared = kind !== 'room' && (old !== null || isKnown(failure, memo.untried));
   const because = isCompared ? `${failure.because}, and the live version fails on a copy too` : failure.because;
-  // Only a wait that both versions have lost shortens the next one.
+  // The next rehearsal waits less only if both versions have timed out.
   const learned = { release: change.release, service, kind: isCompared ? kind : 'other' };
   await writeMemo(copy.context, change.plan.target, { ...memo, untried: learned, passed: undefined });
   progress({ step: 'trial', text: MARKS.notTried });

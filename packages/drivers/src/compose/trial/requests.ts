@@ -8,7 +8,7 @@ import type { ComposeContext } from '../context.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import type { StartedCopy } from './start.ts';
 
-/** Of each container. */
+/** The most log lines that are read of each container. */
 const LOG_LINES = 5_000;
 
 interface LogLine {
@@ -49,7 +49,7 @@ export async function sendRequests(
   return { pages: withOutput(pages, log.join('')), requestsMs };
 }
 
-/** Not yet redacted. There are no lines if they cannot be read. */
+/** Reads a container's log lines, not yet redacted. Returns none if they cannot be read. */
 async function logSince(
   { engine }: ComposeContext,
   container: ProjectContainer,

@@ -59,7 +59,10 @@ export function choicesOf(shape: ProjectShape, leftOut: LeftOut): readonly LeftO
   return choices.filter(({ size }, at) => size !== choices[at - 1]?.size);
 }
 
-/** The largest choice that fits in memory, by the bytes that the live services use. A text says why none does. */
+/**
+ * The largest choice that fits in memory, by the bytes that the live services use. If none fits, returns the reason as
+ * a string.
+ */
 export function fitting(
   shape: ProjectShape,
   leftOut: LeftOut,

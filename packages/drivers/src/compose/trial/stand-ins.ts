@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { isBelow } from '@idunn/system';
 import type { StandIn } from './isolate.ts';
 
-/** A larger file is shown read-only. */
+/** The largest file of the machine that is copied. A larger one is mounted read-only. */
 const COPIED_FILE_BYTES = 64 * 1_024 ** 2;
 const HARMLESS_DEVICE = /^\/dev\/(?:null|zero|u?random)$/;
 /** ext4, XFS, Btrfs, F2FS and tmpfs, by the magic of statfs(2). An overlay on another file system may not mount. */
@@ -53,7 +53,7 @@ async function makeLike(original: Stats | null, path: string, make: () => Promis
   await chmod(path, original.mode & 0o1777);
 }
 
-/** The kernel refuses layers that lie in each other, and some signs would break the options. */
+/** Whether a directory can get an overlay. The kernel refuses nested layers, and some characters break the options. */
 async function canOverlay(lower: string, directory: string): Promise<boolean> {
   const upper = await realpath(directory);
   if (lower === '/' || isBelow(lower, '/dev') || isBelow(upper, lower) || /[,:\\"\n]/.test(lower + directory))

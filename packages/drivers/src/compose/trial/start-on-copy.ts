@@ -1,4 +1,4 @@
-// Proves a backup: the project starts on its data.
+// Tests a backup by starting the project on its data.
 import { ok, refusal, refused } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
 import type { StartProjectOnCopy } from '../ports.ts';
@@ -11,7 +11,7 @@ import { isolated, startIsolated, websiteOf } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
 import { hasData } from './written.ts';
 
-/** A database first recovers, as after a power cut. */
+/** The time limit of the start is long, because a database first recovers, as after a power cut. */
 const START_MS = 300_000;
 
 export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRunning, ...release }, signal) =>

@@ -36,9 +36,9 @@ export interface CopyStart {
 
 export interface StartedCopy extends StartReport {
   readonly ok: true;
-  /** With the isolated model. */
+  /** The project, with its isolated model. */
   readonly project: RunnableProject;
-  /** It ends with the signal of the start. */
+  /** The helper that reaches the copy's website. It ends when the start's signal aborts. */
   readonly visitor: CopyVisitor;
   readonly tookMs: number;
 }
@@ -79,7 +79,7 @@ export function yieldCopy({ context, placement }: IsolatedCopy): void {
   });
 }
 
-/** Containers of the copy that the model has unchanged keep running. */
+/** Starts the project on its copy. Containers of the copy that the model has unchanged keep running. */
 export async function startIsolated(
   copy: IsolatedCopy,
   start: CopyStart,

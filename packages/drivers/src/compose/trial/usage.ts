@@ -19,13 +19,15 @@ const statsSchema = z.object({
 interface ContainerUsage {
   readonly id: string;
   readonly service: string;
-  /** Without caches that the kernel can drop. `null` if the engine does not say it. */
+  /** The memory in use, without caches that the kernel can drop. `null` if the engine does not say it. */
   readonly memoryBytes: number | null;
-  /** Since its start; 0 if it is not known. */
+  /** The CPU time since the container's start, or 0 if it is not known. */
   readonly cpuMs: number;
 }
 
-/** Of the containers that run. These are only estimates, so an engine that does not answer gives none. */
+/**
+ * The usage of each running container. It serves only for estimates, so the list is empty if Docker does not answer.
+ */
 async function usageOf(context: ComposeContext, project: string): Promise<readonly ContainerUsage[]> {
   const listed = await context.engine.list({ [LABEL.project]: project });
   const running = listed.ok ? listed.value.filter(({ State }) => State === 'running') : [];

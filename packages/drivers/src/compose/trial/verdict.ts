@@ -17,7 +17,7 @@ const NO_NETWORK = [
   /E(?:NET|HOST)UNREACH|fetch failed|network is unreachable|dial (?:tcp|udp)/i,
 ];
 
-/** The last trial waited in vain for the same container, in both versions. */
+/** Whether the last rehearsal timed out on the same container, in both versions. */
 export const isKnown = (
   failure: StartFailure,
   last?: { readonly kind: string; readonly service: string | null },
@@ -45,7 +45,7 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
   return isOwnExit && (kind === 'late' || (kind === 'ended' && service !== failure.service)) ? 'refuse' : 'untried';
 }
 
-/** The grants that a copy does not miss. */
+/** The grants whose absence cannot explain why a copy fails. */
 const IDLE_GRANT = /^(?:root$|port:|build:|logging:|host-path:\/etc\/(?:localtime|timezone)\b)/;
 
 /** A project that is to be taken over is known to work. So only something that a copy lacks excuses a failure. */
@@ -73,7 +73,7 @@ export function wayToTry({ kind }: Pick<StartFailure, 'kind'>, hasNetwork: boole
     : `${grants} It has no network either. If the project needs one to start, ${ALLOW_NETWORK}.`;
 }
 
-/** The replay takes this code as final, and does not rehearse again. */
+/** The refusal for a failed start. The replay takes this code as final, and does not rehearse again. */
 export function refusalOf(target: string, failure: StartFailure, hasNetwork: boolean): Refusal {
   const { kind, service, because, lastLines } = failure;
   const remedies = {

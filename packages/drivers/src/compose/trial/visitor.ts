@@ -1,4 +1,4 @@
-// Reaches the website of a copy. The machine has no address in its network, so a helper enters that.
+// Reaches the website of a copy. The machine has no address in its network, so a helper process enters that network.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -8,13 +8,13 @@ import { messageOf, parseJsonOrNull, pause, type Timers } from '@idunn/kernel';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 
-/** From util-linux. */
+/** `nsenter` comes with the package util-linux. */
 const NSENTER = '/usr/bin/nsenter';
 const ERROR_CHARACTERS = 500;
 /** A container may end just as the helper enters it. After so many losses in a row, the machine is at fault. */
 const LOSS_LIMIT = 3;
 
-/** After a bad probe. An error page is costly, and many of them would keep the copy from being idle. */
+/** The pause after a failed probe. An error page is costly, and many of them would keep the copy from being idle. */
 const PAUSE_MS = { step: 50, longest: 2_000 } as const;
 
 const probedSchema = z.object({ good: z.boolean(), said: z.string() });
@@ -39,7 +39,7 @@ interface Helper {
   errors: string;
 }
 
-/** Its helper ends with the signal, and with the daemon. */
+/** Sends requests to a copy's website through a helper process, which ends with the signal or with the daemon. */
 export class CopyVisitor {
   readonly #program: ComposeContext['visitor'];
   readonly #timers: Timers;

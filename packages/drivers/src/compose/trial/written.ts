@@ -8,7 +8,7 @@ import { namesIn } from '@idunn/system/files';
 import type { RunnableProject } from '../ports.ts';
 import { below, pathsOf } from '../run/storage.ts';
 
-/** To walk more would take longer than to try the old version. */
+/** The most entries that are compared. Walking more would take longer than trying the old version. */
 const ENTRY_LIMIT = 10_000;
 const ENTRIES_PER_TURN = 200;
 
@@ -42,7 +42,10 @@ export async function fingerprintsOf(project: RunnableProject): Promise<DataFing
 export const writtenPaths = (before: DataFingerprints, after: DataFingerprints): readonly string[] =>
   [...after].flatMap(([path, print]) => (print === null || print !== before.get(path) ? [path] : []));
 
-/** No program can set a file's change time. The engine touches a directory's, so there the names count. */
+/**
+ * A digest that changes when a tree does. For a file it uses the change time, which no program can set. For a directory
+ * it uses the names inside, because Docker touches the times of directories.
+ */
 async function fingerprintOf(root: string): Promise<string> {
   const hash = createHash('sha256');
   const paths = [root];
@@ -70,7 +73,7 @@ export async function isEmptyData(data: string): Promise<boolean> {
   return true;
 }
 
-/** Whether the files hold more than this. They are counted only if their disk does. */
+/** Whether the files take more than `limitBytes`. They are counted only if that much of the whole disk is in use. */
 export async function isLargerThan(data: string, limitBytes: number): Promise<boolean> {
   const disk = await statfs(data).catch(() => null);
   if (disk === null || (disk.blocks - disk.bfree) * disk.bsize <= limitBytes) return false;

@@ -28,7 +28,7 @@ function optionIn({ Cmd }: EngineConfig, ...names: readonly string[]): string | 
     if (words.includes(name)) return words[words.indexOf(name) + 1];
     const joined = words.find((word) => word.startsWith(`${name}=`));
     if (joined !== undefined) return joined.slice(name.length + 1);
-    // In a shell's script, the value is not known.
+    // The option is inside a shell script, so its value cannot be known.
     if (words.some((word) => word.includes(` ${name}`))) return null;
   }
   return undefined;

@@ -1,3 +1,5 @@
+// Turns what Docker says about a project's containers into their status, and finds those in trouble. Pure.
+
 import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
 import type { ProjectContract } from '@idunn/config';
 import type { ContainerStatus } from '@idunn/release';
@@ -10,7 +12,7 @@ export interface ContainerCircumstances {
   readonly outline: Pick<ProjectContract, 'services' | 'website' | 'ports'> | null;
   /** The project is up and nothing is changing it, so every container should run. */
   readonly isSettled: boolean;
-  /** Earlier crashes do not count: many apps crash until their database is up. */
+  /** When the live version was admitted. Earlier crashes do not count: many apps crash until their database is up. */
   readonly admittedMs: number;
   readonly nowMs: number;
 }
@@ -26,7 +28,7 @@ export const nameAmong = (all: readonly InspectedContainer[], one: InspectedCont
     ? `${serviceOf(one)}-${numberOf(one)}`
     : serviceOf(one);
 
-/** After a deployment, such a container only finishes its requests, and is then meant to end. */
+/** Whether a newer container has replaced this one, which then only finishes its requests and is meant to end. */
 const hasSuccessor = (all: readonly InspectedContainer[], one: InspectedContainer): boolean =>
   all.some(
     (other) =>
@@ -104,7 +106,7 @@ function healthOf({ State: { Health } }: InspectedContainer): ContainerStatus['h
   return Status === 'starting' || Status === 'healthy' ? Status : null;
 }
 
-/** The text has no count, because it becomes an incident's detail. */
+/** Says what is wrong with a container. The text has no count, because it becomes an incident's detail. */
 function troubleOf(
   { state, health, exitCode, isOneOff, isWebsite }: Omit<ContainerStatus, 'trouble'>,
   { container, note: { crashes } }: NotedContainer,
@@ -128,7 +130,7 @@ function isLoop(
 ): boolean {
   const times = crashes.map(({ atMs }) => atMs).filter((atMs) => atMs >= admittedMs);
   const pausesMs = pausesBetween(times);
-  // The website's loop has an incident of its own, which knows the back-off. This must not outlast it.
+  // A crash loop of the website has its own incident, which knows the back-off. This report must not outlast that one.
   const calmMs = calmNeededMs(isWebsite ? [] : pausesMs);
   return pausesMs.length >= CRASH_LOOP.crashes - 1 && nowMs - Math.max(...times) < calmMs;
 }

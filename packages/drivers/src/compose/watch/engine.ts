@@ -1,4 +1,4 @@
-// What this folder reads of the engine, under the API's own names.
+// Reads containers from Docker's API. The fields keep the API's own names.
 import type { IncomingMessage } from 'node:http';
 import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';

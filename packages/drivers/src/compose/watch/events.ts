@@ -15,7 +15,7 @@ export interface ContainerEvent {
   readonly exitCode: number;
 }
 
-/** The engine also reports each run of a health check, which would wake the daemon for nothing. */
+/** The events to follow. Docker also reports each run of a health check, which would wake the daemon for nothing. */
 const ACTIONS = ['create', 'start', 'kill', 'oom', 'die', 'destroy', 'pause', 'unpause', 'health_status'];
 
 const engineEvent = z.object({

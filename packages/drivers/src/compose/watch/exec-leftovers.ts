@@ -1,11 +1,12 @@
-// The engine leaves a shell's jobs running when the shell ends, and gives them no control group of their own.
+// Kills what a terminal has left in a container. The engine leaves a shell's jobs running when the shell ends, and
+// gives them no control group of their own.
 import { isErrno } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { processIds, readEnvironment } from '@idunn/system/linux/proc';
 
 /** Holds the id of the command. A process that leaves the terminal's session still inherits it. */
 export const TERMINAL_VARIABLE = 'IDUNN_TERMINAL';
-/** A process may fork between the search and its death. */
+/** The search is repeated up to this often, because a process may fork between being found and being killed. */
 const SEARCHES_LIMIT = 20;
 
 interface TerminalProcesses {

@@ -16,7 +16,7 @@ import { killLeftovers, TERMINAL_VARIABLE } from './exec-leftovers.ts';
 import { attachTo, outputsOf } from './exec-streams.ts';
 
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh'];
-/** Between the request to end and the kill. */
+/** The time between asking a command to end and killing it. */
 const GRACE_MS = 2_000;
 /** The engine knows a command's process a moment after its start, and its exit code a moment after its output ends. */
 const SETTLE = { times: 100, ms: 50 };
@@ -71,7 +71,7 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     void call(context.engine.socket, { method: 'POST', path: `/exec/${exec}/resize`, query }, textOf);
   }
   async function stop(): Promise<void> {
-    // An interactive shell ignores SIGTERM.
+    // A terminal gets SIGHUP, because an interactive shell ignores SIGTERM.
     await signalExec(context, exec, terminal === null ? 'SIGTERM' : 'SIGHUP');
     await Promise.race([done, pause(context.timers, GRACE_MS)]);
     await signalExec(context, exec, 'SIGKILL');
@@ -94,7 +94,7 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     stdout,
     stderr,
     write: (bytes) => new Promise((resolve) => void socket.write(bytes, (error) => resolve(!error))),
-    // On a terminal, the engine would end the output with the input.
+    // On a terminal, send Ctrl-D instead, because closing the input would make Docker close the output too.
     endInput: () => void (terminal === null ? socket.end() : socket.write('\u0004')),
     resize,
     signal: (name) => void signalExec(context, exec, name),
@@ -121,7 +121,7 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
   await unlinkIfThere(ticket);
 }
 
-/** For a command whose output has ended; `null` if the engine does not tell. */
+/** The exit code of a command whose output has ended, or `null` if the engine does not tell. */
 export const exitCodeOf = async (context: ComposeContext, exec: string): Promise<number | null> =>
   (await stateOnce(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
 
@@ -139,7 +139,7 @@ async function stateOnce(context: ComposeContext, exec: string, isWanted: (state
 /** The engine cannot signal a command, so the daemon does. The command leads its own process group. */
 async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Signals): Promise<void> {
   const state = await stateOnce(context, exec, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
-  // The number means another process if the command has just ended, or if the engine has its own pid namespace.
+  // The pid belongs to another process if the command has just ended, or if the engine has its own pid namespace.
   if (!state?.Running || !kernelFile(`/proc/${state.Pid}/cgroup`).includes(state.ContainerID)) return;
   for (const pid of [-state.Pid, state.Pid]) {
     try {

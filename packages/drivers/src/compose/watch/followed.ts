@@ -107,7 +107,7 @@ export class FollowedContainer {
         this.#copyStream(container, stream, redact.value, signal),
       );
       if (read.ok || read.refusal.code !== 'container-engine-refused') return read.ok;
-      // As with the log driver `none`. Asking again would not help.
+      // Docker cannot give this log, as with the log driver `none`. Asking again would not help.
       if (this.#note.loggedNs === '0') {
         this.#remark(container, read.refusal.reason, nanosecondsOf(this.#context.clock.wallMs()));
       }

@@ -1,4 +1,5 @@
-// Saves what a container wrote outside its volumes. It cannot stay itself: Compose would find it by its labels.
+// Saves what a container wrote outside its volumes. The container itself cannot be kept: Compose would find it by its
+// labels.
 import { readdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -12,7 +13,10 @@ import { projectDirectory } from '../names.ts';
 import { runInGroup } from '../program.ts';
 import { type InspectedContainer, serviceOf } from './engine.ts';
 
-/** For each service. The one that ran longest stays too, so that restarts do not push data out. */
+/**
+ * How many saved containers are kept for each service. The one that ran longest is kept too, so that restarts do not
+ * push its data out.
+ */
 const NEWEST_KEPT = 2;
 /** On the engine's own file system the files are moved, at no cost. These limit a copy, for which visitors wait. */
 const COPY = { ms: 20_000, bytes: 1_024 ** 3 };
@@ -32,7 +36,7 @@ export type KeptFiles = z.infer<typeof keptNote> & { readonly files: string };
 type Machine = Pick<ComposeContext, 'directories'>;
 const keptDirectory = (machine: Machine, target: string): string => join(projectDirectory(machine, target), 'kept');
 
-/** Oldest first. */
+/** Lists the files that were saved from a target's containers, oldest first. */
 export async function keptFiles(machine: Machine, target: string): Promise<KeptFiles[]> {
   const all = (await namesIn(keptDirectory(machine, target))).flatMap((name) => {
     const directory = join(keptDirectory(machine, target), name);
@@ -100,7 +104,7 @@ export async function copyTree(from: string, to: string, signal: AbortSignal): P
   if (ended.code !== 0) throw new Error(ended.stderr.trim().slice(-500));
 }
 
-/** A file such as `.gitkeep` does not count. */
+/** Whether a directory has files, apart from placeholders such as `.gitkeep`. */
 function hasFiles(directory: string): boolean {
   try {
     return readdirSync(directory).some((name) => !name.startsWith('.git') && name !== '.keep');
@@ -118,7 +122,7 @@ async function download(
 ): Promise<void> {
   const [untar, top] = [await loadUntar(), join(beside, ids.fresh('copy'))];
   const copied = await engine.archive(id, place, signal, (tar) => untar(tar, top, COPY.bytes, signal));
-  // A part is better than nothing.
+  // Keep whatever was copied, even after a failure.
   for (const name of await namesIn(top)) await rename(join(top, name), to);
   await removeTree(top);
   if (!copied.ok) throw new Error(copied.refusal.reason);

@@ -67,7 +67,7 @@ export async function changesIn([upper = '', ...lower]: readonly string[], mount
       if (mounts.includes(Path) || isPassing(Path) || OF_A_SESSION.test(Path)) continue;
       if (entry.isDirectory()) {
         const isAdded = isNew || !lower.some((layer) => isDirectory(join(layer, Path)));
-        // Past the limit, a directory is taken for data unseen.
+        // Past the limit, assume that a directory holds data, without looking inside.
         const inside = --left < 0 ? null : await walk(Path, isAdded);
         if (inside?.length !== 0) changes.push({ Path, Kind: isAdded ? ADDED : CHANGED }, ...(inside ?? []));
       } else if (entry.isFile() && (--left < 0 || (await sizeOf(join(upper, Path))) > 0)) {

@@ -16,7 +16,9 @@ export function logFileOf(logs: string, target: string, container: InspectedCont
   return join(logs, target, service === 'main' ? `${launch}.log` : `${launch}@${service}.log`);
 }
 
-/** `logs` shows the log that was begun last. A container that has outlived its successor must be that one again. */
+/**
+ * Makes a container's log the newest again after it has outlived its successor, because `idunn logs` shows the newest.
+ */
 export async function renewLog(context: ComposeContext, target: string, id: string): Promise<void> {
   const found = await inspect(context, id);
   if (!found.ok || found.value === null) return;

@@ -4,7 +4,7 @@ import { type KernelFiles, kernelFile } from '@idunn/system';
 import { parseStat } from '@idunn/system/linux/proc';
 import { type TreeUsage, usageOfTree } from '../../runtime/process/usage.ts';
 
-/** Pages that several processes share count once for each. */
+/** Adds up the CPU time and memory of processes. Pages that several processes share count once for each. */
 export function usageOfProcesses(
   pids: readonly number[],
   read: KernelFiles = kernelFile,

@@ -7,7 +7,10 @@ import { keepFiles } from './kept.ts';
 import { layersOf, writtenPlaces } from './layer.ts';
 import { watcherOf } from './watcher.ts';
 
-/** The log is copied as it is written, so this only matters after a flood, or a long time without a daemon. */
+/**
+ * How long a removal waits for the rest of the log. The log is copied as it is written, so this only matters after a
+ * flood, or a long time without a daemon.
+ */
 const LOG_MS = 3_000;
 
 export const beforeRemoval: BeforeRemoval = async (context, { target, service, id }) => {

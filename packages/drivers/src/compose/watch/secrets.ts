@@ -8,7 +8,10 @@ import { type NotedLaunch, readLaunch, writeLaunch } from './notes.ts';
 
 export type Redact = (text: string) => string;
 
-/** A container outlives its launch, and the last lines of a replaced one are read after the next launch has begun. */
+/**
+ * How many launches' secrets are still redacted. A container outlives its launch, and the last lines of a replaced one
+ * are read after the next launch has begun.
+ */
 const LAUNCHES_KEPT = 3;
 
 /** The secrets that a project's containers may print (F30). */
@@ -37,7 +40,10 @@ export class ProjectSecrets {
     void this.redactor();
   }
 
-  /** Refuses while the secrets of what runs are unknown. The next call tries again. */
+  /**
+   * Returns the function that redacts the secrets. Refuses while the secrets of what runs are unknown. The next call
+   * tries again.
+   */
   async redactor(): Promise<Outcome<Redact>> {
     const loading = (this.#loading ??= this.#load());
     const loaded = await loading;

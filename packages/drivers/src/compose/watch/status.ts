@@ -16,7 +16,7 @@ import { watcherOf } from './watcher.ts';
 
 const HEALTH_OUTPUT = { characters: 300, redactorMs: 500 };
 
-/** `plan` is the one that serves, or served last. */
+/** Reads the status of a project's containers. `plan` is the one that serves, or served last. */
 export async function projectStatus(
   context: ComposeContext,
   target: string,

@@ -9,7 +9,7 @@ import { FollowedContainer } from './followed.ts';
 import { forgetNotes } from './notes.ts';
 import { ProjectSecrets } from './secrets.ts';
 
-/** An event ends a reading's use at once. This limit is for an engine that hangs without a word. */
+/** How long a reading is reused. An event invalidates it at once, so this matters only if Docker hangs silently. */
 const FRESH_MS = 5_000;
 const ANSWER_MS = 8_000;
 const RECONNECT_MS = 2_000;
@@ -93,7 +93,7 @@ export class ProjectWatcher {
     }
   }
 
-  /** Containers may have started while nobody listened. */
+  /** Reads everything again, because containers may have started while no event stream was open. */
   #catchUp(): void {
     for (const [target, project] of this.#projects) {
       for (const one of project.followed.values()) void one.read();
@@ -109,7 +109,7 @@ export class ProjectWatcher {
     if (action !== 'destroy') return this.follow(target, id).hear(event);
     project.followed.get(id)?.close();
     project.followed.delete(id);
-    // It fails if the project has been removed meanwhile, and else the next removal tries again.
+    // Ignore a failure. Either the project has been removed meanwhile, or the next removal tries again.
     this.#forgetRemoved(target).catch(() => {});
   }
 

@@ -39,7 +39,7 @@ export async function upload(target: string, file: File, report: ReportProgress)
     failures += 1;
     if (!UNCERTAIN.has(sent.refusal.code) || failures > RETRY.times)
       return { ...sent, tone: 'bad', text: `The upload of ${name} did not finish.` };
-    // A slow line or a proxy's limit may have stopped the piece.
+    // Retry with a smaller piece, because a slow connection or a proxy's limit may have stopped this one.
     pieceBytes = Math.max(pieceBytes / 2, PIECE_BYTES.least);
     await new Promise<void>((resolve) => after(RETRY.afterMs, resolve));
   }

@@ -7,7 +7,7 @@ export function UploadButton({ target, disabled }: Readonly<{ target: string; di
   const chooser = useRef<HTMLInputElement>(null);
   function send({ currentTarget: input }: ChangeEvent<HTMLInputElement>): void {
     const file = input.files?.[0];
-    // Otherwise choosing the same file again would be no change.
+    // Clear the input, or choosing the same file again would fire no change event.
     input.value = '';
     if (file !== undefined) startTask(backupTask(target), (report) => upload(target, file, report));
   }

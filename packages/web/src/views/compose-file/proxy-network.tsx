@@ -1,6 +1,9 @@
 const NETWORKS = ['dokploy-network', 'coolify'];
 
-/** A file from Dokploy or Coolify joins the network of that tool's proxy, which a new server does not have. */
+/**
+ * Explains a missing proxy network. A file from Dokploy or Coolify joins the network of that tool's proxy, which a new
+ * server does not have.
+ */
 export function ProxyNetwork({ grants }: { readonly grants: readonly { readonly grant: string }[] }) {
   const name = NETWORKS.find((one) => grants.some(({ grant }) => grant === `external-network:${one}`));
   if (name === undefined) return null;

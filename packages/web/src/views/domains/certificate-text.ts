@@ -1,6 +1,6 @@
 import type { CertificateAnswer } from '@idunn/client';
 
-/** No event reports a DNS record or a certificate, so the tab asks again. */
+/** How often the tab polls, because no event reports a DNS record or a certificate. */
 export const AGAIN_MS = { changing: 1_000, settled: 30_000 };
 
 export function certificateText(certificate: CertificateAnswer | null): string {

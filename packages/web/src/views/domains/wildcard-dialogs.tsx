@@ -5,7 +5,7 @@ import { Field, FormDialog } from '../../components/form.tsx';
 import { Terms } from './terms.tsx';
 
 interface Props {
-  /** Such as `*.example.org`. It may be empty for a new one. */
+  /** The wildcard's name, such as `*.example.org`. It may be empty for a new wildcard. */
   readonly name: string;
   readonly onDone: () => void;
   readonly onClose: () => void;

@@ -32,7 +32,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
   const trial = useTrial(target, first.trial !== null);
   const found = trial?.answer?.ok ? trial.answer.value : null;
   const hasCorrections = found !== null && found.corrections.length > 0;
-  // The fields would show the values that the trial replaces.
+  // Hide the settings if the trial has corrections, because the fields would show the values that those replace.
   const settings: FirstDeploymentAnswer['settings'] = hasCorrections ? {} : first.settings;
   const { isPending, refusal, submit } = useSubmit();
   const form = useRef<HTMLFormElement>(null);
@@ -99,7 +99,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
   );
 }
 
-/** Only the command line lets a project reach the machine (I11). */
+/** Shows the command that gives the missing grants. Only the command line lets a project reach the machine (I11). */
 export function Permission({ first: { target, commit, neededGrants }, isPasted, onSent }: Props) {
   const grants = neededGrants.flatMap(({ grant }) => ['--grant', grant]);
   return (

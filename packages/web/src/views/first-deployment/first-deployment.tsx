@@ -17,7 +17,7 @@ import { withdrawalsOf } from '../timeline/progress.ts';
 import { Correction, Permission } from './correction.tsx';
 import { firstPath } from './requests.ts';
 
-/** No event reports a health check. */
+/** How often the view polls, because no event reports a health check. */
 const LOOK_EVERY_MS = 2_000;
 const TITLES = {
   waiting: 'is added',
@@ -81,7 +81,10 @@ function Standing({ target, status, version, onSent }: Props) {
   );
 }
 
-/** Only the user can tell a slow start from a wrong port, for which Idunn would wait for minutes. */
+/**
+ * Lets the user stop a deployment that is not getting ready. Only the user can tell a slow start from a wrong port, for
+ * which Idunn would wait for minutes.
+ */
 function NotReady({
   transaction,
   said,
@@ -107,7 +110,8 @@ function OwnError({ id }: { readonly id: string }) {
   const answer = useAnswer<TransactionAnswer>(`/v1/transactions/${id}`);
   const refusal = answer?.ok ? answer.value.result?.refusal : null;
   if (!refusal) return null;
-  // Its further lines repeat the log, or are about data that a new service does not have.
+  // The reason's further lines are cut, because they repeat the log, or are about data that a new service does not
+  // have.
   const isLogged = outputIn({ ...refusal, reason: '' }).length > 0;
   return (
     <Failure

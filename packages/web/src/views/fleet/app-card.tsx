@@ -18,7 +18,9 @@ interface AppCardProps {
   readonly summary: ServiceSummary | null | undefined;
 }
 
-/** Each message of the status groups the apps anew, so a card compares what is inside its app. */
+/**
+ * The values that decide whether a card renders again. Each status message creates a new `app`, so its contents count.
+ */
 const inputsOf = ({ app, ahead, summary }: AppCardProps): readonly unknown[] => [
   ahead,
   summary,

@@ -43,7 +43,7 @@ function containerChip({ name, state, health, trouble }: ContainerStatus, href: 
   return { name, href, health: state === 'running' ? (health ?? 'healthy') : 'down', word: health ?? state };
 }
 
-/** The worst come first, so the limit hides no trouble. `all` leads to the whole list. */
+/** A row of chips. The worst come first, so the limit hides no trouble. `all` leads to the whole list. */
 function Chips(props: { readonly title: string; readonly all: string; readonly chips: readonly Chip[] }) {
   const { title, all, chips } = props;
   if (chips.length === 0) return null;

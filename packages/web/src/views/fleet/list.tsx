@@ -17,7 +17,7 @@ export function AppList({ apps, ahead }: { readonly apps: readonly ListedApp[]; 
   const section = useRef<HTMLElement>(null);
   const [topPx, setTopPx] = useState(0);
   useEffect(() => {
-    // Notices above the list come and go.
+    // Track the list's offset, because notices above it come and go.
     const resizing = new ResizeObserver(() => setTopPx(section.current?.offsetTop ?? 0));
     resizing.observe(document.body);
     return () => resizing.disconnect();
@@ -39,7 +39,7 @@ export function AppList({ apps, ahead }: { readonly apps: readonly ListedApp[]; 
     initialRect: { width: innerWidth, height: innerHeight },
     useFlushSync: false,
   });
-  // The first layout of a view loads its fonts and styles. With the cards in it, that is too much for one task.
+  // Render the cards in a second pass. The first layout loads fonts and styles, and with cards it would block too long.
   const items = useDeferredValue(true, false) ? list.getVirtualItems() : [];
   const from = Math.max(0, Math.floor((items[0]?.index ?? 0) / SUMMARIES.step) - 1) * SUMMARIES.step;
   const summaries = useSummaries(apps.slice(from, from + SUMMARIES.count).map(({ status }) => status));

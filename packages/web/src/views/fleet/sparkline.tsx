@@ -4,7 +4,7 @@ import { memo } from 'react';
 import { count } from '../charts/metrics.ts';
 
 const HEIGHT = 32;
-/** Even one error among many requests must be visible. */
+/** The least height of a bar, so that even one error among many requests is visible. */
 const LEAST_BAR = 2;
 
 type Series = readonly (number | null)[];

@@ -1,3 +1,5 @@
+// Shows what fills a machine's disks, by kind of data and by app.
+
 import './disks.css';
 import type { MachineDisks } from '@idunn/client';
 import { bytes } from '@idunn/client/words';

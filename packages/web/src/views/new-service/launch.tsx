@@ -45,7 +45,7 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
     const named = isWebsite ? await post(`/v1/targets/${target}/domains`, { ...address, deploys: false }) : null;
     if (named?.ok === false) return named;
     const begun = await deployIfReady(await get<FirstDeploymentAnswer>(firstPath(target)));
-    // Without the form, the user has left the view meanwhile.
+    // If the form is no longer in the document, the user has left the view, so do not navigate.
     if (begun.ok && form.isConnected) navigate(`/new/${target}`);
     return begun;
   }

@@ -111,7 +111,7 @@ export function ChangeDialog({ title, settings, read, onRefusal, onClose, childr
   );
 }
 
-/** For a change without fields, which shows its effect at once. */
+/** The dialog for a change without fields. It shows the change's effect at once. */
 export function SwitchDialog(props: SettingsDialogProps & { readonly title: string; readonly edit: SettingsEdit }) {
   const { title, settings, edit, onClose } = props;
   const [review, setReview] = useState<Answer<SettingsChange> | null>(null);

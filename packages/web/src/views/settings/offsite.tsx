@@ -1,3 +1,5 @@
+// The settings of off-site backups: the bucket, and the recovery key.
+
 import type { Answer, Offsite, OffsiteInitRequest } from '@idunn/client';
 import { plural, recoveryKeyText } from '@idunn/client/words';
 import { useState } from 'react';

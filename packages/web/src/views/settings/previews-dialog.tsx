@@ -1,3 +1,5 @@
+// The dialog that sets up the previews of an app's branches.
+
 import type { ServiceSettings } from '@idunn/client';
 import { splitWords } from '@idunn/client/words';
 import { useState } from 'react';
@@ -120,7 +122,10 @@ export function PreviewsDialog(props: SettingsDialogProps) {
   );
 }
 
-/** The daemon takes new statements only for a project, whose databases run them in a container. */
+/**
+ * The fields for the SQL that scrubs a preview's data. The daemon takes new statements only for a project, whose
+ * databases run them in a container.
+ */
 function Scrub({ before, isProject }: { readonly before: Previews; readonly isProject: boolean }) {
   const statements = [...before.neutralise.map(({ statement }) => statement), ...(isProject ? [''] : [])];
   return (

@@ -1,4 +1,4 @@
-// The way back from limits or a health path that did not go live. It starts from what runs, so it survives a reload.
+// Offers to undo limits or a health path that did not go live. It reads what runs now, so it survives a page reload.
 import type { ServiceSettings } from '@idunn/client';
 import { useEffect, useState } from 'react';
 import type { TaskState } from '../../actions/task.tsx';

@@ -4,7 +4,7 @@ import { post, request } from '../../api.ts';
 import { readJsonLines } from '../../json-lines.ts';
 import { inputQueue } from './input.ts';
 
-/** A quarter of what the daemon sends before it waits for a report. */
+/** The page reports after showing this much output. That is a quarter of what the daemon sends before it waits. */
 const REPORT_BYTES = 32 * 1024;
 
 export type ShellChoice = Pick<TerminalRequest, 'container' | 'withLease'> & { readonly target: string };
@@ -30,7 +30,7 @@ export async function runShell(
   const run = Promise.withResolvers<string>();
   const input = inputQueue(async (body) => {
     const answer = await post(`${path}/${await run.promise}`, body, over);
-    // The keys may or may not have arrived. Going on could run half a command.
+    // End the shell after a failed request. The keys may or may not have arrived, so going on could run half a command.
     if (!answer.ok) stop.abort();
   });
   terminal.onData((text) => input.type(utf8Of(text)));

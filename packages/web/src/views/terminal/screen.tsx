@@ -6,7 +6,7 @@ import { runShell, type ShellChoice, type ShellEnd } from './connection.ts';
 import { redirectInlineStyles } from './styles.ts';
 
 const THEME = { background: '#0d100f', foreground: '#e7ece9', cursor: '#5fd4bc', selectionBackground: '#2c5a51' };
-/** A phone's keyboard lacks these. */
+/** The keys that get a button, because a phone's keyboard lacks them. */
 const KEYS = { 'Ctrl-C': '\u0003', 'Ctrl-D': '\u0004', Tab: '\t', Esc: '\u001b', Up: '\u001b[A' };
 
 interface ScreenProps {
@@ -36,7 +36,7 @@ export default function Screen({ choice, onStarted, onEnd }: ScreenProps) {
     terminal.attachCustomKeyEventHandler((event) => !isForBrowser(event, terminal));
     const removeStyles = redirectInlineStyles();
     terminal.open(box.current);
-    // After a copy, the next Ctrl-C interrupts again.
+    // Clear the selection after a copy, so that the next Ctrl-C interrupts again.
     terminal.element?.addEventListener('copy', () => terminal.clearSelection());
     // The browser would also put the text into xterm's hidden field, where a long one freezes the page.
     terminal.textarea?.addEventListener('paste', (event) => event.preventDefault());
@@ -48,7 +48,7 @@ export default function Screen({ choice, onStarted, onEnd }: ScreenProps) {
     shown.current = terminal;
 
     const gone = new AbortController();
-    // The browser may keep a page that was left in its cache, with its connections.
+    // End the shell when the user leaves, because the browser may cache the page with its open connections.
     addEventListener('pagehide', () => gone.abort(), { signal: gone.signal });
     void runShell(terminal, choice, onStarted, gone.signal).then((end) => {
       if (shown.current !== terminal) return undefined;

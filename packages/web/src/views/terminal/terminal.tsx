@@ -41,7 +41,7 @@ function Ending({ end }: { readonly end: ShellEnd }) {
   return because ? notice(`The terminal has ended, because ${because}.`) : <Refusal refusal={end.refusal} />;
 }
 
-/** The status does not tell this of a service that runs on another member of a region. */
+/** Whether a service may have data. The status cannot rule that out if it runs on another member of a region. */
 const mayHaveData = (status: TargetStatus): boolean =>
   status.admitted === null || status.lease !== null || serverStoreOf(status) !== undefined;
 

@@ -12,7 +12,7 @@ export function impliedVariables(services: readonly TemplateService[]): Readonly
   function addDefaults(text: string): void {
     const [, name, operator, value] = DEFAULT.exec(text) ?? [];
     if (name === undefined || value === undefined) return;
-    // For a secret, that text is rather a message, which must not become the password.
+    // For a secret, the text after `:?` is more likely an error message, and must not become the password.
     if (operator === '?' && /PASS|SECRET|TOKEN|KEY/i.test(name) && !ALIAS.test(value)) return;
     addDefaults(value);
     if (!found.has(name)) found.set(name, value);
@@ -23,7 +23,7 @@ export function impliedVariables(services: readonly TemplateService[]): Readonly
     else addDefaults(value);
   }
   const rank = (value: string): number => Number(value.includes('$') && !ALIAS.test(value));
-  // Compose's own variables would steer the reading.
+  // Leave out `COMPOSE_*`, because those variables would change how Compose reads the project.
   const usable = [...found].filter(([name]) => !name.startsWith('COMPOSE_'));
   return new Map(usable.toSorted(([, one], [, other]) => rank(one) - rank(other)));
 }

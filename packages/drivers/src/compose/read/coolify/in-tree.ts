@@ -7,9 +7,11 @@ import { keepNewest } from '@idunn/system';
 import { trackedAt, trackedText } from '../tree.ts';
 import type { CoolifyTemplate } from './template.ts';
 
-/** Files without any of these are not even parsed. */
+/** The signs of a Coolify template. A file without any of them is not parsed. */
 const SIGNS = /SERVICE_[A-Z\d]+_|exclude_from_hc|is_?[dD]irectory|\bcontent:|^# slogan: /m;
-/** The daemon itself parses these files. The largest template has a third of this. */
+/**
+ * The size limit of a template, which the daemon parses in its own process. The largest real one has a third of this.
+ */
 const TEXT_LIMIT_CHARACTERS = 256 * 1_024;
 const TEMPLATES_REMEMBERED = 16;
 
@@ -17,7 +19,7 @@ const templates = new Map<string, CoolifyTemplate | null>();
 
 type Files = Pick<ProjectFiles, 'files'>;
 
-/** `null` unless the files were written for Coolify. */
+/** Reads the project as a Coolify template. Returns `null` unless its files were written for Coolify. */
 export async function templateIn(tree: string, { files }: Files): Promise<CoolifyTemplate | null> {
   const textAt = (path: string): string => Object(trackedText(tree, path)).text ?? '';
   const texts = new Map(files.map((path) => [path, textAt(path)]));

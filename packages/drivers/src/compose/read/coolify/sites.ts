@@ -5,18 +5,20 @@ import type { TemplateService } from './service.ts';
 export interface TemplateSite {
   readonly service: string;
   readonly port: number | null;
-  /** The middle of its variables' names. */
+  /** The middle of the site's variable names, such as `APP` in `SERVICE_URL_APP_3000`. */
   readonly label: string;
   /** Empty, or a path such as `/api`. */
   readonly path: string;
 }
 
-/** Such a container leads to the other sites. */
+/** The images of reverse proxies. Such a container forwards to the other sites. */
 const PROXY_IMAGE = /^(?:nginx|caddy|traefik)\b/;
 
 export const labelOf = (service: string): string => service.replaceAll(/\W/g, '_').toUpperCase();
 
-/** Such a key declares a site. With any other value, it is the user's own variable. */
+/**
+ * Whether a variable declares a site: its value is empty, a path or another address. Any other value is the user's own.
+ */
 const declaresSite = (name: string, value: string | null): boolean =>
   addressVariableOf(name) !== null && /^(?:\/[\w./~-]*|\$\{?SERVICE_(?:URL|FQDN)_\w+\}?)?$/.test(value ?? '');
 
@@ -68,5 +70,5 @@ export function sitesNamedBy(sites: readonly TemplateSite[], name: string): read
   return exact.length > 0 ? exact : labelled;
 }
 
-/** As `compose.website` spells it. */
+/** A site's name, as `compose.website` spells it. */
 export const siteName = ({ service, port }: TemplateSite): string => (port === null ? service : `${service}:${port}`);

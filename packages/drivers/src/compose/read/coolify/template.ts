@@ -36,8 +36,8 @@ interface TemplateFile {
 }
 
 /**
- * `null` for ordinary compose files, and for invalid YAML, which Compose explains better. `isInDotEnv` tells the
- * variables that the repository sets itself.
+ * Parses a template. Returns `null` for ordinary compose files, and for invalid YAML, which Compose explains better.
+ * `isInDotEnv` tells the variables that the repository sets itself.
  */
 export function parseTemplate(
   texts: ReadonlyMap<string, string>,
@@ -104,7 +104,7 @@ function parseFile(path: string, text: string): TemplateFile | null {
       references,
     };
   } catch {
-    // An alias has no anchor, or the aliases are too many.
+    // The YAML has an alias without an anchor, or too many aliases.
     return null;
   }
 }

@@ -9,7 +9,10 @@ import type { CoolifyTemplate } from './template.ts';
 type Variables = Readonly<Record<string, string>>;
 type Website = ProjectContract['website'];
 
-/** Only a survey sees this, because planning refuses a template until the binding has its generated variables. */
+/**
+ * The placeholder for a generated value. Only a survey sees it, because planning refuses a template until the binding
+ * has its generated variables.
+ */
 const STAND_IN = 'generated';
 
 /** The service's variables, and what the template implies for the others. */
@@ -29,7 +32,7 @@ function routedSites(sites: readonly TemplateSite[], website: Website): readonly
   return exact.length > 0 ? exact : own;
 }
 
-/** The daemon answers this refusal: it adds the variables to the binding, and plans again. */
+/** Refuses a template that lacks variables. The daemon then adds them to the binding, and plans again. */
 export function whyLacking(template: CoolifyTemplate, given: Variables, website: Website): Refusal | null {
   const isLacking = (name: string): boolean => !Object.hasOwn(given, name);
   const routed = routedSites(template.sites, website);
@@ -50,7 +53,7 @@ export function whyLacking(template: CoolifyTemplate, given: Variables, website:
   });
 }
 
-/** A service has one route, and so one website. */
+/** Warns about the template's other sites. A service has one route, so only one site can be reached. */
 export function unroutedWarnings({ sites }: CoolifyTemplate, website: Website): readonly string[] {
   const routed = routedSites(sites, website);
   const others = new Set(sites.filter((site) => !routed.includes(site)).map(siteName));

@@ -27,7 +27,7 @@ const source: GrantRule = (value, who, trackedAt) => {
   const text = textOf(value);
   if (text.startsWith('oci-layout://')) return named('build', 'reads the machine’s')(value, who, trackedAt);
   if (REMOTE.test(text)) {
-    // A grant is shown and stored, so it has no login. It holds for every branch.
+    // Remove the login from the URL, because a grant is shown and stored. Remove the branch, because it holds for all.
     const url = text.replace(/\/\/[^/]*@/, '//').replace(/[?#].*/, '');
     return [{ grant: `remote-context:${url}`, because: `${who} takes its sources from ${url}` }];
   }

@@ -1,4 +1,4 @@
-// What the judges of a model's parts have in common.
+// The types and rule builders with which each part of a compose file is checked for the grants that it needs.
 import { resolve } from 'node:path';
 import { unescaped } from '../../model.ts';
 import { placeOfPath } from '../../names.ts';
@@ -74,7 +74,7 @@ export const labels: GrantRule = (value, who) =>
     .map((label) => ({ fault: `The label ${label} of ${who} belongs to Idunn or Compose.` }));
 
 const ENGINE_SOCKET = /\/(?:docker|containerd|podman)\.sock$/;
-/** Nobody expects these in a backup. */
+/** The machine's system paths and sockets. They hold no data that anybody expects in a backup. */
 const NO_DATA = /^\/(?:dev|proc|sys|run|var\/run|lib\/modules|etc\/localtime|etc\/timezone)(?:\/|$)|\.sock$/;
 
 /** Judges a path that a container or a build gets to see. */

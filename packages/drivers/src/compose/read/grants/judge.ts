@@ -1,4 +1,4 @@
-// I11: a compose file gets nothing of the machine that the binding does not grant.
+// Checks a compose file against the binding's grants. It gets nothing of the machine that is not granted (I11).
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ProjectGrant } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
@@ -98,5 +98,5 @@ export function whyRefused(target: string, { faults, missing }: GrantJudgement):
   });
 }
 
-/** A sentence may begin with a service's name, which keeps its case. */
+/** Capitalizes only a leading "the", because a sentence may also begin with a service's name, which keeps its case. */
 const capitalized = (sentence: string): string => sentence.replace(/^the /, 'The ');

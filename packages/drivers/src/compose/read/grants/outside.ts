@@ -2,7 +2,10 @@ import { serverHostOf } from '@idunn/config';
 import type { ProjectGrant } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
 
-/** A staging has production's compose file and tracked env files, which may name production's hosted database. */
+/**
+ * Finds the outside servers that variables name. A staging has production's compose file and tracked env files, which
+ * may name production's hosted database.
+ */
 export function outsideServerNeeds({ services }: ComposeModel): readonly ProjectGrant[] {
   const needs = new Map<string, ProjectGrant>();
   for (const [service, { environment = {} }] of Object.entries(services)) {

@@ -13,7 +13,7 @@ export interface Publication {
   readonly port: number;
   readonly protocol: string;
   readonly host: string;
-  /** `null` if the engine would choose one. Of a range to choose from, the first. */
+  /** The port on the machine, or the first of a range. `null` if the engine would choose one. */
   readonly published: number | null;
 }
 
@@ -31,7 +31,7 @@ export function publicationOf(
   };
 }
 
-/** The engine ignores the ports of a container that is in the machine's network. */
+/** Lists the published ports. The engine ignores the ports of a container that is in the machine's network. */
 export const publicationsOf = ({ services }: ComposeModel): readonly Publication[] =>
   Object.entries(services).flatMap(([name, { ports = [], network_mode: mode }]) =>
     mode === 'host' ? [] : ports.map((port) => publicationOf(name, port)),

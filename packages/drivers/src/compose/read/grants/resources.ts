@@ -44,7 +44,7 @@ const volumes = entries('volume', (value, who, trackedAt, name) => {
     if (driver !== 'local') return apart(`volume-driver:${textOf(driver)}`, `kept by the driver ${textOf(driver)}`);
     const directory = deviceOf(tableOf(value));
     if (directory !== null) return pathFindings(escaped(directory), who, true, trackedAt);
-    // With this flag, the kernel ignores the type.
+    // With the flag `bind` or `rbind`, the kernel ignores the mount's type.
     if (/(?:^|,)r?bind(?:,|$)/.test(textOf(flags)))
       return [{ fault: `${who} binds ${textOf(device)}, which is no absolute path.` }];
     if (Object.keys(tableOf(options)).length === 0 || type === 'tmpfs') return [];
@@ -53,7 +53,7 @@ const volumes = entries('volume', (value, who, trackedAt, name) => {
   return [...reach(), ...volumeKeys(value, who, trackedAt)];
 });
 
-/** These only narrow what a bridge carries. */
+/** The network options that need no grant, because they only restrict what a bridge carries. */
 const USUAL_OPTIONS = /^com\.docker\.network\.(?:driver\.mtu|bridge\.enable_icc|bridge\.enable_ip_masquerade)=/;
 
 const networkKeys = byRules(

@@ -2,12 +2,12 @@
 import { build } from './build.ts';
 import { byRules, each, type GrantRule, harmless, labels, named, pathFindings, tableOf, textOf } from './findings.ts';
 
-/** Docker gives these to every container. Files add them again after `cap_drop: [ALL]`. */
+/** The capabilities that Docker gives every container. Compose files add them back after `cap_drop: [ALL]`. */
 const USUAL_CAPABILITIES = new RegExp(
   '^(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|NET_RAW|' +
     'SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$',
 );
-/** These belong to the container's own namespaces. The engine refuses them in a namespace of the machine. */
+/** These sysctls belong to the container's own namespaces. The engine refuses them in a namespace of the machine. */
 const OWN_SYSCTLS = /^(?:net\.|fs\.mqueue\.|kernel\.(?:msg|sem$|shm|domainname$))/;
 
 const privileged: GrantRule = (_, who) => [
@@ -83,7 +83,7 @@ export const service: GrantRule = byRules({
     memswap_limit name pids_limit platform profiles pull_policy pull_refresh_after read_only restart scale secrets
     shm_size stdin_open stop_grace_period stop_signal storage_opt tmpfs tty ulimits user working_dir`,
   ),
-  // `ports.ts` judges them, because a grant may change them.
+  // `ports.ts` judges the ports, because a grant may change them.
   ...harmless('ports'),
   build,
   labels,
