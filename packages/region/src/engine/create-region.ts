@@ -7,7 +7,7 @@ import type { Region, RegionEvent, RegionOptions, RegionPorts } from '../ports/r
 import { createClaims } from './claims/create-claims.ts';
 import { regionCommands } from './members/commands.ts';
 import { EndAsker } from './members/ends.ts';
-import { roundLoop } from './members/loop.ts';
+import { regionLoop } from './members/loop.ts';
 import { Members } from './members/members.ts';
 import { timedBucket } from './members/timed-bucket.ts';
 import { UPKEEP_EVERY_MS, Upkeep } from './members/upkeep.ts';
@@ -32,7 +32,7 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   const operations = new OperationLog(ports, members.self, () => claims.all());
   const ends = new EndAsker(ports, members, options, emit);
   const upkeep = new Upkeep({ ports, members, claims }, options, emit);
-  const upkeepLoop = roundLoop(ports.timers, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
+  const upkeepLoop = regionLoop(ports.timers, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
 
   function view(routerStamps?: ViewFacts['routerStamps']): RegionView {
     const { reader, beater } = members;

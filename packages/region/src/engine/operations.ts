@@ -5,7 +5,7 @@ import { KEYS } from '../model/keys.ts';
 import { type GivenOperation, type KnownOperations, OPERATIONS_KIND, operationsSchema } from '../model/operations.ts';
 import type { RegionPorts } from '../ports/region.ts';
 import { changeRecord, unreachable } from './change.ts';
-import { type RoundLoop, roundLoop } from './members/loop.ts';
+import { type RegionLoop, regionLoop } from './members/loop.ts';
 import { readRecord } from './write.ts';
 
 const LOOK_EVERY_MS = 1_000;
@@ -20,7 +20,7 @@ const keyOf = (id: string): RecordKey => ({ space: OPERATIONS_KIND.space, kind: 
 
 /** Tells a service's later homes which commands this machine was given. It may be down when one is repeated. */
 export class OperationLog {
-  readonly loop: RoundLoop;
+  readonly loop: RegionLoop;
   readonly #ports: Ports;
   readonly #self: string;
   readonly #turns = new Turns();
@@ -30,7 +30,7 @@ export class OperationLog {
   constructor(ports: Ports, self: string, claims: () => readonly Claim[]) {
     this.#ports = ports;
     this.#self = self;
-    this.loop = roundLoop(ports.timers, async () => {
+    this.loop = regionLoop(ports.timers, async () => {
       // The copy is for a time without the bucket. It can wait until a move is over.
       for (const { service, stamp, settled } of claims()) {
         if (settled && this.#matched.get(service) !== stamp) await this.#match(service, stamp);

@@ -12,7 +12,7 @@ import {
 import type { RegionPorts } from '../ports/region.ts';
 import type { OwnEntry, RestrictedStep, RestrictionsRead } from '../ports/restrictions.ts';
 import { announceChange } from './change.ts';
-import { type RoundLoop, roundLoop } from './members/loop.ts';
+import { type RegionLoop, regionLoop } from './members/loop.ts';
 import { attemptWrite, readRecord } from './write.ts';
 
 const LOOK_EVERY_MS = 1_000;
@@ -34,7 +34,7 @@ const unread = (because: string): Outcome<never> =>
  * a restart needs no bucket (I9). That copy is also the durable intent of a change that has not been sent (I6).
  */
 export class RestrictionSync {
-  readonly loop: RoundLoop;
+  readonly loop: RegionLoop;
   readonly #ports: Ports;
   readonly #self: string;
   readonly #hint: () => string | undefined;
@@ -52,7 +52,7 @@ export class RestrictionSync {
     this.#ports = ports;
     this.#self = self;
     this.#hint = hint;
-    this.loop = roundLoop(ports.timers, async () => {
+    this.loop = regionLoop(ports.timers, async () => {
       this.#last = await this.#round(SEND_ATTEMPTS).catch((fault: unknown) => unread(String(fault)));
       this.#troubledRounds = this.#problems().length === 0 ? 0 : this.#troubledRounds + 1;
       return LOOK_EVERY_MS;

@@ -8,7 +8,7 @@ import { type Origin, unreachable, withdrawn } from './origin.ts';
 import type { Git } from './process.ts';
 
 /** One repository of a plan, with its path in the whole tree and the id of its tree. */
-export interface Part extends Origin {
+export interface TreePart extends Origin {
   readonly directory: string;
   readonly base: string;
   readonly commit: string;
@@ -18,7 +18,7 @@ export interface Part extends Origin {
 /** Lists every part. Name collisions were already checked during planning. */
 export async function listParts(
   git: Git,
-  parts: readonly Part[],
+  parts: readonly TreePart[],
   signal: AbortSignal,
 ): Promise<Outcome<readonly Listing[]>> {
   const listings: Listing[] = [];
@@ -33,7 +33,7 @@ export async function listParts(
 /** Copies the listed files from the object caches into `tree`. Refuses with `source-unreachable` if one is missing. */
 export async function copyParts(
   git: Git,
-  parts: readonly Part[],
+  parts: readonly TreePart[],
   listings: readonly Listing[],
   facts: SourceFacts,
   { tree, listener }: { readonly tree: string; readonly listener: TreeListener | undefined },

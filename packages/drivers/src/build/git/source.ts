@@ -20,7 +20,7 @@ import { EndedEarly } from './batch.ts';
 import { writeBundle } from './bundle.ts';
 import { cacheFor, gitThatReaches } from './cache.ts';
 import { transportOf } from './command.ts';
-import { copyParts, listParts, type Part } from './copy-tree.ts';
+import { copyParts, listParts, type TreePart } from './copy-tree.ts';
 import { Descent } from './descent.ts';
 import { fetchOrigin, type PrivateOrigins } from './fetch.ts';
 import { type HeadsRequest, listHeads } from './heads.ts';
@@ -224,14 +224,18 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     target: string,
     { origin, ref, commit, tree, gitlinks }: SourceFacts,
     directory = directoryOf(target),
-  ): readonly Part[] => [
+  ): readonly TreePart[] => [
     { origin, ref, commit, tree, base: '', directory },
     ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
   ];
 
   async function stage(
     { git }: Opened,
-    { target, facts, parts }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly Part[] },
+    {
+      target,
+      facts,
+      parts,
+    }: { readonly target: string; readonly facts: SourceFacts; readonly parts: readonly TreePart[] },
     stageName: string,
     signal: AbortSignal,
     listener?: TreeListener,

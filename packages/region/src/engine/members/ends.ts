@@ -6,7 +6,7 @@ import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import type { Traffic } from '../../ports/traffic.ts';
 import { announceChange, type ChangePorts, changeRecord } from '../change.ts';
 import { attemptWrite } from '../write.ts';
-import { type RoundLoop, roundLoop } from './loop.ts';
+import { type RegionLoop, regionLoop } from './loop.ts';
 import type { Members, MembersPorts } from './members.ts';
 
 const EVERY_MS = 1_000;
@@ -53,7 +53,7 @@ export class EndAsker {
   readonly #members: Members;
   readonly #options: RegionOptions;
   readonly #emit: (event: MemberEvent) => void;
-  readonly #loops: readonly RoundLoop[];
+  readonly #loops: readonly RegionLoop[];
   /** For each silent member's router: when it was last queried, and since when it has not answered. */
   readonly #routers = new Map<string, { readonly atMs: number; readonly quietSinceMs: number | null }>();
   /** What the driver saw, kept until it is written to the bucket. */
@@ -65,7 +65,7 @@ export class EndAsker {
     this.#options = options;
     this.#emit = emit;
     const rounds = [() => this.#askRouters(), () => this.#pursue()];
-    this.#loops = rounds.map((round) => roundLoop(ports.timers, () => round().then(() => EVERY_MS)));
+    this.#loops = rounds.map((round) => regionLoop(ports.timers, () => round().then(() => EVERY_MS)));
   }
 
   start(): void {

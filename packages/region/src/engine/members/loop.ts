@@ -3,7 +3,7 @@ import type { Timers } from '@idunn/kernel';
 const AFTER_FAULT_MS = 1_000;
 
 /** Runs one piece of work in rounds, never two at once. */
-export interface RoundLoop {
+export interface RegionLoop {
   /**
    * Resolves when a round that began after this call has finished, or the loop has stopped. The first call starts the
    * loop.
@@ -15,7 +15,7 @@ export interface RoundLoop {
 }
 
 /** `round` returns the delay before the next round. */
-export function roundLoop(timers: Timers, round: () => Promise<number>): RoundLoop {
+export function regionLoop(timers: Timers, round: () => Promise<number>): RegionLoop {
   let isStopped = false;
   let fault: string | null = null;
   let withdraw = (): void => {};

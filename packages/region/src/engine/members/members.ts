@@ -8,7 +8,7 @@ import type { MemberEvent, RegionOptions } from '../../ports/region.ts';
 import type { EndProof, Roster, SeenMember } from '../../ports/roster.ts';
 import { BEAT_EVERY_MS, Beater, type BeaterPorts } from './beater.ts';
 import { GroupWatch } from './group-watch.ts';
-import { type RoundLoop, roundLoop } from './loop.ts';
+import { type RegionLoop, regionLoop } from './loop.ts';
 import { RegionReader } from './reader.ts';
 import type { TimedBucket } from './timed-bucket.ts';
 
@@ -25,9 +25,9 @@ export class Members implements Roster {
   claims: readonly Claim[] = [];
   readonly #ports: MembersPorts;
   readonly #emit: (event: MemberEvent) => void;
-  readonly #reading: RoundLoop;
-  readonly #beating: RoundLoop;
-  readonly #surveying: RoundLoop | undefined;
+  readonly #reading: RegionLoop;
+  readonly #beating: RegionLoop;
+  readonly #surveying: RegionLoop | undefined;
   readonly #listeners: (() => void)[] = [];
   readonly #states = new Map<string, string>();
   #proofs: ReadonlySet<string> | null = null;
@@ -44,11 +44,11 @@ export class Members implements Roster {
     this.self = self.name;
     this.reader = new RegionReader(ports.bucket, ports.clock);
     this.beater = new Beater(ports, self);
-    this.#reading = roundLoop(ports.timers, () => this.#read());
-    this.#beating = roundLoop(ports.timers, () => this.#beat());
+    this.#reading = regionLoop(ports.timers, () => this.#read());
+    this.#beating = regionLoop(ports.timers, () => this.#beat());
     const watch = group && new GroupWatch(group, ports.clock);
     this.group = watch;
-    this.#surveying = watch && roundLoop(ports.timers, () => watch.round(this.reader.members()));
+    this.#surveying = watch && regionLoop(ports.timers, () => watch.round(this.reader.members()));
   }
 
   start(): void {

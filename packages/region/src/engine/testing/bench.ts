@@ -18,7 +18,7 @@ import type { Traffic } from '../../ports/traffic.ts';
 import { foundRegion, joinRegion } from '../join.ts';
 import { type CommandParts, regionCommands } from '../members/commands.ts';
 import { EndAsker } from '../members/ends.ts';
-import { roundLoop } from '../members/loop.ts';
+import { regionLoop } from '../members/loop.ts';
 import { Members } from '../members/members.ts';
 import { timedBucket } from '../members/timed-bucket.ts';
 import { UPKEEP_EVERY_MS, Upkeep } from '../members/upkeep.ts';
@@ -172,7 +172,7 @@ export class MembersBench {
     const parts = { ports, members, claims: { all: () => this.claims, refresh: async () => true, moving: () => [] } };
     const ends = new EndAsker(ports, members, options, emit);
     const upkeep = new Upkeep(parts, options, emit);
-    const loop = roundLoop(this.time, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
+    const loop = regionLoop(this.time, () => upkeep.round().then(() => UPKEEP_EVERY_MS));
     await members.beater.recall();
     members.start();
     ends.start();
