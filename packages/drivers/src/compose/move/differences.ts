@@ -50,7 +50,7 @@ async function lostValues(
   return [...lost];
 }
 
-/** Refuses a take-over that would lack part of the old data, or change a key. The rehearsal might not notice either. */
+/** Refuses a take-over that would lack an old container, data or variable. The rehearsal might not notice. */
 export async function whyIncomplete(
   context: ComposeContext,
   old: OldProject,

@@ -72,7 +72,7 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
 const dumpAll = ({ work }: ProjectScrub, copy: RunningCopy, servers: readonly CopiedServer[]): Promise<ServerDump[]> =>
   Promise.all(servers.map((server) => dumpServer(inside(copy, server.service), server, work)));
 
-/** Drops the databases that the scrub has not changed. The operator has not thought of them, so they hold real data. */
+/** Drops the databases that the scrub has not changed. The operator may have overlooked them. */
 function changedOnly(after: ServerDump[], before: ServerDump[], progress: ProjectScrub['progress']): ServerDump[] {
   const unchanged = new Set(before.flatMap(({ databases }) => databases).map(({ digest }) => digest));
   for (const { title, digest } of after.flatMap(({ databases }) => databases))
