@@ -74,7 +74,7 @@ import { subjectsOf } from './api/ids.ts';
 import { readIncidents } from './api/incidents.ts';
 import { createRequesters } from './api/requester.ts';
 
-/** The planner's warnings are no part of a plan, and its preview shows them. */
+/** The planner's warnings for each plan. They are not stored in the plan, but its preview shows them. */
 const planWarnings = new WeakMap<AnyPlan, readonly string[]>();
 
 /** Implements the API's calls over the drivers and the engine. */

@@ -1,6 +1,6 @@
 import type { RecordKey, RecordStore, StoredRecord } from '@idunn/kernel';
 
-/** The status of all reads these for every target. A target has one of each, which bounds the cache. */
+/** The record kinds that a full status reads for every target. A target has one of each, which bounds the cache. */
 const CACHED_KINDS = ['target', 'desired', 'data-version'];
 
 /**

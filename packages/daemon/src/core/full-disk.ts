@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** A file system refuses writes somewhat before its last block is used. */
+/** A disk with less free space counts as full, because a file system refuses writes before its last block is used. */
 const LEAST_BYTES = 1_048_576;
 
 /** The first directory whose disk has no space or no inodes left. An unreadable directory does not count as full. */
@@ -33,6 +33,6 @@ export async function makeRoomToStart(state: string): Promise<void> {
     if (size >= RESERVE.bytes || bavail * bsize < RESERVE.leastFreeBytes) return;
     await writeFile(file, randomBytes(RESERVE.bytes - size), { flag: 'a', mode: 0o600 });
   } catch {
-    // The start may succeed without it.
+    // The daemon's start may succeed without the reserve.
   }
 }

@@ -31,13 +31,13 @@ export async function listRecords<K extends KindName>(
   return (await recordsOf(store, keyOf(kind, ''), target)).map(({ value }) => value as unknown as RecordOf<K>);
 }
 
-/** `null` also for the plan of a static release. */
+/** Reads a service's plan. Returns `null` if it is missing, or is the plan of a static release. */
 export async function readServicePlan(store: RecordReader, digest: string): Promise<Plan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
   return plan === undefined || isStaticPlan(plan) ? null : plan;
 }
 
-/** `null` also for the plan of a service. */
+/** Reads a static release's plan. Returns `null` if it is missing, or is the plan of a service. */
 export async function readStaticPlan(store: RecordReader, digest: string): Promise<StaticPlan | null> {
   const plan = (await readRecord(store, 'plan', digest))?.plan;
   return plan !== undefined && isStaticPlan(plan) ? plan : null;

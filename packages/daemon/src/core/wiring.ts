@@ -168,7 +168,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     drivers.deploymentLogs.hear(event);
     notify.hear(event);
     events.append(event);
-    // A wake is no restart to alert on.
+    // Do not count a wake from sleep as a restart, which could trigger an alert.
     if (event.event !== 'outcome' || event.outcome !== 'restored' || !sleep.isAsleep(event.target))
       telemetry.hear(event);
     keeper.hear(event);

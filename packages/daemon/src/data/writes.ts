@@ -10,7 +10,7 @@ import { volumeNotes } from './project-writes.ts';
 
 const LOG_LINES = 200;
 const DOCTOR_TARGETS = 50;
-/** `status` does not wait longer for a slow engine or machine. */
+/** The longest that `status` waits for a slow container engine or machine. */
 const LOOK_MS = 3_000;
 
 type WriteNote = { readonly detail: string; readonly remedy: string };
@@ -30,7 +30,7 @@ export function writeNotes(
   });
 }
 
-/** The same for a Compose project; `null` for any other service. */
+/** Like `writeNotes`, for a Compose project; `null` for any other service. */
 export async function projectWriteNotes(
   { store, machine }: DaemonContext,
   containers: LocalHost['containers'],

@@ -22,7 +22,7 @@ export async function withBuildSecrets(
 ): Promise<Outcome<AnyPlan>> {
   const secrets = plannedSecrets({ runners: plan.runners }).filter((one) => !('command' in one));
   if (secrets.length === 0 || plan.steps.length === 0) return ok(plan);
-  // Keyed, because a plan is no secret, and a plain hash would confirm a guessed value.
+  // Use an HMAC, because a plan is not secret, and a plain hash would confirm a guessed value.
   const hash = createHmac('sha256', authority.signingKey.privateKey.export({ type: 'pkcs8', format: 'der' }));
   for (const value of await Promise.all(secrets.map(read))) hash.update(value.ok ? value.value : '').update('\0');
   const [mark, key] = [

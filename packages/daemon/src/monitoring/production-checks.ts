@@ -1,4 +1,5 @@
-// The lines of `doctor` on what a server in production should have. They are never `bad`: a trial needs none of it.
+// The lines of `doctor` on what a server in production should have. They are never `bad`: somebody who only tries Idunn
+// out needs none of it.
 import type { DoctorCheck } from '@idunn/client';
 import { type Fleet, isStaticBinding } from '@idunn/config';
 import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';

@@ -7,7 +7,7 @@ import type { ApiParts } from './deps.ts';
 import { type KnowsTarget } from './serve.ts';
 import { uploadRoute } from './upload.ts';
 
-/** Per target. Each upload may take `max_bytes` of the disk. */
+/** The most concurrent uploads for one target. Each may take `max_bytes` of the disk. */
 const UPLOADS_AT_ONCE = 4;
 
 /** `POST /v1/targets/:target/artifacts?bytes=N`: keeps a prebuilt artifact for an `up` that names its digest. */

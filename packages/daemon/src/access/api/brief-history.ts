@@ -2,7 +2,7 @@ import type { HistoryEntry } from '@idunn/kernel';
 import type { QueryOf } from '@idunn/schemas/calls';
 import type { ApiParts } from './deps.ts';
 
-/** A job that runs every minute writes 1,440 entries a day, so one request may not get far. `next` goes on. */
+/** The limits of one request. A job that runs every minute fills them soon, and the client then continues at `next`. */
 const LIMITS = { entries: 1_000, reads: 20 } as const;
 
 /** Reads a page of the history. A brief one skips the entries that no timeline shows. */

@@ -7,7 +7,7 @@ export function certificateRoutes(server: FastifyInstance, parts: ApiParts, know
   const serve = serving(server, parts);
   const { certificates } = parts;
   serve('listCertificates', {}, async () => {
-    // fleet.toml may name another CA by now.
+    // Reload fleet.toml, because it may name another CA by now.
     await parts.fleet();
     return ok(await certificates.list(undefined));
   });

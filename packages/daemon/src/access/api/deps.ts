@@ -97,7 +97,7 @@ export interface OffsiteParts {
   importService(request: ImportServiceRequest, by: Requester): Promise<Outcome<ImportedService>>;
   list(): Promise<Outcome<Offsite>>;
   init(request: OffsiteInitRequest): Promise<Outcome<Offsite>>;
-  /** Without a signal, only the daemon's stop cancels it. */
+  /** Takes and uploads backups now. Without a signal, only the daemon's stop cancels that. */
   backUp(by: Requester, signal?: AbortSignal): Promise<Outcome<Offsite>>;
 }
 
@@ -141,14 +141,14 @@ export interface ApiParts {
   readonly engine: EngineApi;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** From the last reading of `fleet.toml`. */
+  /** The settings for batches, from the last reading of `fleet.toml`. */
   batchSettings(): { readonly parallel?: number; readonly latenessMs?: number };
   /** By target: the user of its admitted process, unless that is the daemon's user. */
   runsAs(views: readonly TargetView[]): Promise<Readonly<Record<string, NonNullable<TargetStatus['runsAs']>>>>;
   isImage?(target: string): boolean;
   /** The first line of a commit's message, if it is known. */
   subjectOf?(target: string, commit: string): string | undefined;
-  /** From the last reading of the bindings. */
+  /** How a target relates to other services, from the last reading of the bindings. */
   appOf?(
     target: string,
   ): Pick<
@@ -191,7 +191,7 @@ export interface ApiParts {
     of: { readonly incarnation: string } | { readonly release: string },
   ): Promise<DeepReadonly<DossierAnswer> | null>;
   verify(target: string, options: { readonly source: boolean }, signal: AbortSignal): Promise<Outcome<Verify>>;
-  /** See `subjectsOf`. */
+  /** Finds what an id that begins with these digits refers to. See `subjectsOf` in `ids.ts`. */
   subjectsOf?(digits: string): Promise<readonly string[]>;
   lastRemoval?(target: string): Promise<HistoryEntry | null>;
   history(

@@ -9,7 +9,7 @@ import { type KnowsTarget, serving } from './serve.ts';
 const observerNeeded = (): Outcome<never> =>
   refused(refusal('observer-needed', 'The observer is part of Idunn, and no deployment can finish without it.'));
 
-/** The engine would wait for a silent machine, also for a target that never ran there. */
+/** Previews a removal. The engine would wait for a silent machine, also for a target that never ran there. */
 async function previewOf(
   { ending, machines }: { readonly ending: ApiParts['ending']; readonly machines?: ApiParts['machines'] },
   asked: Parameters<ApiParts['ending']['removal']>[0],

@@ -42,7 +42,7 @@ export function eventsRoute(
     if (missed === null && transaction !== undefined && snapshot === null) {
       return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
     }
-    // The query may have had only the first digits.
+    // Use the full id from here on, because the query may have had only its first digits.
     transaction = snapshot?.id ?? transaction;
     const stream = beginEvents(reply);
     const kept = snapshot && output === 'steps' ? parts.deploymentLogs?.read(snapshot.target, snapshot.id) : null;
@@ -57,7 +57,7 @@ export function eventsRoute(
     // The kept log has the early lines already.
     for (const numbered of missed ?? early) if (!kept || numbered.event.event !== 'progress') tell(numbered);
     const unsubscribe = log.subscribe(tell);
-    // A look at the dashboard must not silence the notice of a failure.
+    // Only a command counts as following a deployment. An open dashboard must not suppress the notice of a failure.
     const isCommand = rights === undefined || rights === 'tenant';
     const unfollow = isCommand && transaction !== undefined ? parts.watching?.follow(transaction) : null;
     open.add(stream);

@@ -8,7 +8,7 @@ import { targetStatusOf, transactionAnswerOf } from './views.ts';
 export async function inspect(parts: ApiParts, word: string, seesAll = true): Promise<Outcome<DeepReadonly<Inspect>>> {
   const whole = await inspectWhole(parts, word);
   const digits = digitsIn(word);
-  // The search covers the whole fleet.
+  // The search by digits covers the whole fleet, so it is only for a caller who may see everything.
   if (whole.ok || digits === undefined || !seesAll) return whole;
   const running = await runningIds(parts, digits);
   const found = running.length > 0 ? running : ((await parts.subjectsOf?.(digits)) ?? []);

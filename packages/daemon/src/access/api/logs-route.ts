@@ -12,7 +12,7 @@ import type { ApiParts } from './deps.ts';
 import { type KnowsTarget, type ParsedRequest, serving } from './serve.ts';
 
 const LINES_DEFAULT = 100;
-/** How far back a log is read for lines between the health checks. That is about eleven hours of checks. */
+/** How many lines are read to find those that are not health checks. This covers about eleven hours of checks. */
 const LINES_WITH_CHECKS = 20_000;
 
 /** `GET /v1/targets/:target/logs` and `…/logs/follow` for the main process, `…/logs/entries` for all. */

@@ -12,7 +12,7 @@ export interface MachineParts {
   readonly add: (name: string, by: Requester, publicKey?: string) => Promise<Outcome<MachineInvitation>>;
   list(): Promise<MachineList>;
   remove(name: string, options: { readonly destroyed: boolean }, by: Requester): Promise<Outcome<MachineRemoval>>;
-  /** `null` for a target of the daemon's own machine. */
+  /** The machine of a target, or `null` if that is the daemon's own. */
   of(target: string): TargetMachine | null;
   /** Why the target's machine refuses a command; `null` if it does not. */
   whyRefused?(target: string, command: MachineCommand): Refusal | null;

@@ -9,7 +9,7 @@ import { uploadRoute } from './upload.ts';
 
 const PACK_LIMIT_BYTES = 4 * 1_024 ** 3;
 
-/** Both are refused unless the target's binding allows pushes (I11). */
+/** The calls for pushed commits. Both are refused unless the target's binding allows pushes (I11). */
 export interface PushParts {
   known(target: string, signal: AbortSignal): Promise<Outcome<DeepReadonly<Omit<Pushes, 'schema' | 'target'>>>>;
   take(

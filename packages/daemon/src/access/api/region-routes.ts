@@ -34,7 +34,7 @@ export async function atHome(
   target: string,
   known: Outcome<'known'>,
 ): Promise<Outcome<'known'>> {
-  // Such a service has left its old data here.
+  // A service that was restored elsewhere still has its old data here.
   if (offsite?.isRestoredElsewhere(target)) return known;
   const away = known.ok ? (await engine.target(target))?.away : undefined;
   return away?.code === 'service-elsewhere' ? refused(away) : known;

@@ -55,7 +55,7 @@ function ownLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): 
   const show: Lives['show'] = async (build, waitMs) => {
     const found = await releases.show(build, waitMs);
     if (!found.ok) return found;
-    // In this order, so that the version is never newer than the record.
+    // Read the version first, so that it is never newer than the record.
     const stateVersion = await engine.stateVersion();
     const all = await releases.list();
     const view = all.find((one) => one.build === found.value.build) ?? found.value;

@@ -4,7 +4,7 @@ import type { ApiParts } from './deps.ts';
 import { isSession } from './requester.ts';
 import { type KnowsTarget, serving } from './serve.ts';
 
-/** An env file of a mebibyte, in base64. */
+/** The body must have room for an env file of one mebibyte, in base64. */
 const BODY_LIMIT_BYTES = 2 * 1_048_576;
 
 /** Secret values are write-only: no route returns one (F30). */

@@ -62,7 +62,7 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
   const verdicts = parts.watching?.verdictCount?.();
   const targets = await readOnce(parts, only);
-  // A watch that gave its verdict during the read would be shown without its incident.
+  // Read again if a watch gave its verdict meanwhile, or the verdict would be shown without its incident.
   return verdicts === parts.watching?.verdictCount?.() ? targets : readOnce(parts, only);
 }
 

@@ -18,13 +18,13 @@ export const PAGE_HEADERS: Readonly<Record<string, string>> = {
   'x-accel-buffering': 'no',
 };
 
-/** Another name that leads to this address (DNS rebinding) gets nothing, not even the page's files. */
+/** Refuses any other host name, even for the page's files. This prevents DNS rebinding. */
 export function whyNotOurHost(origin: string, { host = '' }: IncomingHttpHeaders): Refusal | null {
   if (URL.parse(`${new URL(origin).protocol}//${host}`)?.href === `${origin}/`) return null;
   return refusal('page-origin-refused', `The page answers only at ${origin}.`);
 }
 
-/** SameSite lets other ports and sibling hosts through, so the origin itself is compared. */
+/** Refuses a request from another origin. SameSite cookies are not enough: they allow other ports and sibling hosts. */
 export function whyNotOurOrigin(origin: string, method: string, headers: IncomingHttpHeaders): Refusal | null {
   // A browser names the origin of every request but a GET of the same origin.
   const { origin: from = method === 'GET' ? origin : null, 'sec-fetch-site': site = 'same-origin' } = headers;

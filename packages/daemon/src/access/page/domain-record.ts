@@ -43,7 +43,7 @@ export const dashboardRoute = ({ name, listen, redirect }: DomainRecord): RouteC
   holdBytes: 1024 * 1024,
 });
 
-/** A service under the dashboard's name could use people's sessions, even with a path prefix of its own. */
+/** Refuses the dashboard's domain for a service, which could use people's sessions even under its own path prefix. */
 export async function whyDashboardName(store: Store, names: readonly string[]): Promise<Outcome<never> | null> {
   const name = names.length === 0 ? undefined : (await readDomain(store))?.name;
   if (name === undefined || !names.includes(name)) return null;

@@ -84,7 +84,7 @@ export function dashboardDomain(
     // Publish first, so that a port in use changes no record. After a crash, the next start follows the record.
     const published = await publish(next);
     if (!published.ok) return published;
-    // The name's next owner could read what the browsers keep for it.
+    // End the sessions of the old domain, because its next owner could read what browsers have stored for it.
     const left = before && originOf(before);
     if (left !== (next && originOf(next))) await sessions.endAll(({ origin }) => origin === left, by);
     const entry = { subject: SUBJECT, atMs: machine.clock.wallMs(), body: { name: (next ?? before)?.name ?? null } };
@@ -103,7 +103,7 @@ export function dashboardDomain(
     /** `resume` takes the next turn, and undoes what a failed change left in the router. */
     change: async (request: DashboardDomainRequest, by: Requester): Promise<Outcome<unknown>> =>
       (await Promise.all([turns.take(DASHBOARD, () => change(request, by)), resume()]))[0],
-    /** `null` while a browser would not get through, so that `idunn open` then uses its relay. */
+    /** The dashboard's origin, or `null` while a browser could not reach it. `idunn open` then uses its relay. */
     origin: async (): Promise<string | null> =>
       listener && problem === null && (await certificate())?.valid ? (listener?.origin ?? null) : null,
     async describe(): Promise<DeepReadonly<DashboardDomain>> {

@@ -29,7 +29,7 @@ const TIMER_LIMIT_MS = 2 ** 31 - 1;
 /** The longest that browsers keep a cookie. A person's session is renewed in its record alone. */
 const COOKIE_LIMIT_MS = 400 * 86_400_000;
 const LOGIN_LIMIT_BYTES = 24 * 1024;
-/** A browser's own download sends no key. Its ticket stands in, because only a request with the key gets one. */
+/** A browser's download cannot send the session key. It sends a ticket, which only a request with the key can get. */
 const DOWNLOAD = /^GET \/v1\/targets\/[a-z0-9-]+\/backups\/download\?ticket=[\w-]+$/;
 const ENDED = refusal('login-needed', 'The session has expired, or was ended.');
 
@@ -117,7 +117,7 @@ export function pageGate(options: GateOptions): FastifyInstance {
     const entrance = options.entranceOf(request.raw);
     const { origin } = entrance;
     const isFile = (method === 'GET' || method === 'HEAD') && !/^\/(?:v1\/|metrics\b)/.test(url);
-    // A forge is no browser: it names no origin, and its signature takes the place of a session.
+    // A webhook comes from a Git host, not a browser. It names no origin, and has a signature instead of a session.
     const webhook = `${method} ${url}`.startsWith('POST /hooks/') ? options.webhook : undefined;
     const isOpen = isFile || webhook !== undefined;
     const foreign = whyNotOurHost(origin, headers) ?? (isOpen ? null : whyNotOurOrigin(origin, method, headers));

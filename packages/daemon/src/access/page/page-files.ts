@@ -19,7 +19,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.woff2': 'font/woff2',
 };
 
-/** Nothing is decoded, and no other folder can be named. */
+/** The paths that may be served. They are not URL-decoded, and can name no folder but `assets`. */
 const FILE = /^\/(?:assets\/)?[\w-][\w.-]{0,200}$/;
 
 /** Answers with the files of the built page, which hold nothing of a fleet. Any other path is a deep link. */

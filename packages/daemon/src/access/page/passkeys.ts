@@ -59,7 +59,7 @@ export function passkeys({ clock, ids }: SessionDeps, store: PeopleStore) {
     const expected: Expected = {
       expectedOrigin: origin,
       expectedRPID: host,
-      // It is checked below, so that only a valid passkey uses it up.
+      // The challenge is checked below, so that only a valid passkey uses it up.
       expectedChallenge: (given) => Boolean((challenge = given)),
     };
     try {
@@ -96,7 +96,10 @@ export function passkeys({ clock, ids }: SessionDeps, store: PeopleStore) {
         const verified = await verify(people, origin, request);
         return verified.ok ? ok(await store.logIn(verified.value.person, verified.value.passkey, origin)) : verified;
       }),
-    /** This asks for the passkey again, so that a stolen session cannot add one of its own. */
+    /**
+     * Creates the link that adds another device. This asks for the passkey again, so that a stolen session cannot add
+     * one of its own.
+     */
     linkDevice: (session: SessionRecord, credential: Credential): Promise<Outcome<PersonLink>> =>
       store.inTurn(async (people) => {
         const own = people.filter((one) => actorOf(one) === session.actor);

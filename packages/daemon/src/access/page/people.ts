@@ -6,7 +6,7 @@ import { digestOf, type OpenedSession, type SessionDeps, type SessionStore, SUBJ
 
 export const INVITATION_LIFETIME_MS = 3 * 86_400_000;
 const PEOPLE_LIMIT = 100;
-/** For each person. A further passkey replaces the one that was unused for longest. */
+/** The most passkeys that one person may have. A further one replaces the least recently used. */
 const PASSKEYS_LIMIT = 10;
 
 export const actorOf = ({ name }: PersonRecord): string => `person:${name}`;
@@ -29,7 +29,7 @@ export class PeopleStore {
     this.#sessions = sessions;
   }
 
-  /** One at a time, so that an invitation works once, and no login overtakes a removal. */
+  /** Runs one change at a time, so that an invitation works once, and no login overtakes a removal. */
   inTurn<T>(work: (people: readonly PersonRecord[]) => Promise<T> | T): Promise<T> {
     return this.#turns.take('people', async () => {
       const { space, kind } = PERSON_KIND;
@@ -120,7 +120,9 @@ export class PeopleStore {
     return this.#sessions.open({ ...by, origin, roles: rolesOf(person), person: { name, role, services } });
   }
 
-  /** The person may have kept the links that they made for others, so those end too. */
+  /**
+   * Ends a person's sessions, and the invitations that they made for others, because they may have kept those links.
+   */
   async #revoke(person: PersonRecord, people: readonly PersonRecord[], by: Requester): Promise<void> {
     await this.#sessions.endAll(({ actor }) => actor === actorOf(person), by);
     for (const other of people.filter((one) => one !== person && one.invitation?.by === actorOf(person))) {

@@ -1,3 +1,5 @@
+// Decides which API calls a session of the dashboard may make, and which role each call needs.
+
 import type { PageRole } from '@idunn/client';
 import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
 import { isOfferedLogin } from '../../apps/certificates/dns-providers.ts';
@@ -26,7 +28,9 @@ const isOneOf = (value: unknown, ...words: readonly string[]): boolean => words.
 const bringsArtifacts = (asked: unknown): boolean => Object.hasOwn(asked ?? {}, 'artifacts');
 const targetsIn = ({ targets }: Fields): readonly (Fields | null)[] => (Array.isArray(targets) ? targets : []);
 
-/** A field that a call gets later may grant the machine, so a session can send only those that are named here. */
+/**
+ * A rule that allows only the named fields in a body. A field that a call gains later might give access to the machine.
+ */
 function only(fields: string, rule: (asked: Routed) => Need = () => 'operate'): (asked: Routed) => Need {
   return (asked) => (Object.keys(asked.body).every((field) => fields.split(' ').includes(field)) ? rule(asked) : null);
 }
@@ -35,7 +39,7 @@ function only(fields: string, rule: (asked: Routed) => Need = () => 'operate'): 
 const ofOwnBackup = ({ body: { target, file = '' } }: Routed): Need =>
   typeof file === 'string' && !file.includes('/') ? stewardOf(target) : null;
 
-/** The steward of an app is not that of a part which another app uses too. */
+/** The role that a restore needs. An app's steward may not restore a part that another app uses too. */
 function ofRestore(asked: Routed): Need {
   const need = ofOwnBackup(asked);
   return need !== null && 'withParts' in asked.body && asked.coversAllParts?.(String(asked.body['target'])) !== true
@@ -123,7 +127,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/targets/:target/backups/upload': 'operate',
   'POST /v1/targets/:target/backups/delete': only('file'),
   'GET /v1/targets/:target/databases': 'view',
-  // This login may do more than the app's own.
+  // Only an operator gets a database's password, because that login may do more than the app's own.
   'POST /v1/targets/:target/databases/password': only('name'),
   // A steward may only set a new freeze or hold. Clearing or replacing one would overrule the operator.
   'POST /v1/stops': (asked) =>
@@ -136,7 +140,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((asked: Routed) => Need
   'POST /v1/batches': ({ body }) =>
     isOneOf(body['kind'], 'up', 'restart', 'down') && !targetsIn(body).some(bringsArtifacts) ? 'operate' : null,
   'POST /v1/batches/:id/cancel': 'operate',
-  // The list has the previews' password.
+  // A viewer may not list previews, because the list includes their password.
   'GET /v1/targets/:target/previews': ofPath,
   // Only an operator decides that a fork's commit may run.
   'POST /v1/targets/:target/previews': only('action branch pull commit reason', (asked) =>

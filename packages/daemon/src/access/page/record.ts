@@ -46,7 +46,7 @@ export const SESSION_KIND: RecordKind = {
   versions: { 'idunn.page-session/v1': sessionRecord },
 };
 
-/** A kind of its own, because an earlier version would show such a session every service. */
+/** A person's session has its own record kind, because an earlier version of Idunn would show it every service. */
 export const PERSON_SESSION_KIND: RecordKind = {
   space: 'journal',
   kind: 'person-session',
@@ -59,5 +59,8 @@ export const PERSON_KIND: RecordKind = {
   versions: { 'idunn.page-person/v1': personRecord },
 };
 
-/** Whatever lets somebody in. A restore of the fleet keeps only people's names, roles and services. */
+/**
+ * The record kinds that give access to the dashboard. A restore of the fleet keeps only people's names, roles and
+ * services.
+ */
 export const PAGE_KINDS: readonly RecordKind[] = [SESSION_KIND, PERSON_SESSION_KIND, PERSON_KIND];

@@ -4,7 +4,9 @@ import { ROUTES, type Routed } from './permit.ts';
 
 type Sees = (target: string) => boolean;
 
-/** Built field by field, so that a field added to the operator's status does not leak. */
+/**
+ * The fleet's status for a person with only some services. It is built field by field, so that new fields do not leak.
+ */
 function fleetPart(status: DeepReadonly<FleetStatus>): DeepReadonly<FleetStatus> {
   const { schema, fleet, machine, directory, daemon, separation } = status;
   return { schema, fleet, machine, directory, daemon, separation, faults: [], incidents: [] };

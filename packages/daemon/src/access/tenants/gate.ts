@@ -12,7 +12,7 @@ import { bareServer } from '../api/server.ts';
 import { operatorOnly, TENANT_ROUTES, whyNotForTenant } from './permit.ts';
 import { type TenantScope, tenantViews } from './views.ts';
 
-/** Per socket, so that no tenant uses up the daemon's descriptors. */
+/** The most connections on one socket, so that no tenant uses up the daemon's file descriptors. */
 const CONNECTIONS_LIMIT = 256;
 
 export interface TenantContext {

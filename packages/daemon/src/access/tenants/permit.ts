@@ -1,3 +1,5 @@
+// Decides which API calls a tenant may make, and checks that the tenant owns what each call is about.
+
 import { isTimelyOperationId, type Refusal, refusal } from '@idunn/kernel';
 
 type Fields = Readonly<Record<string, unknown>>;

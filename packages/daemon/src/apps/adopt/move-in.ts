@@ -104,7 +104,7 @@ async function planOf(
   return refused(refusal('adopt-state-unclear', `The recipe of ${target} does not declare these stores.`));
 }
 
-/** I1: the program that Idunn starts must not reach what the unit writes. */
+/** Refuses an adoption in which the program that Idunn starts could reach what the old unit writes (I1). */
 function whyUnfit(
   { target, launch, state, rehearsal }: StatefulPlan,
   root: string,

@@ -16,7 +16,7 @@ import { type OrderSchedule, scheduleOf } from './schedule.ts';
 const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
-/** What asks for certificates. The wildcards listen nowhere. */
+/** A route that needs certificates. A wildcard is one too, but has no address to listen on. */
 export type CertifiedRoute = Pick<RouteContract, 'names' | 'tls' | 'redirect'> & Partial<Pick<RouteContract, 'listen'>>;
 
 export interface KeeperDeps {

@@ -78,7 +78,7 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
 
   return {
     wildcards,
-    /** Every keeper gets every target, because a target may have moved. */
+    /** Passes every target to every machine's keeper, because a target may have moved. */
     follow(targets: readonly string[], isDeployed: boolean): void {
       for (const name of new Set(targets.map((target) => engine.machineOf(target)))) {
         if (!keepers.has(name)) keepers.set(name, open(name));

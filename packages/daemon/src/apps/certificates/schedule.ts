@@ -77,9 +77,12 @@ function renewalMs(certificate: IssuedCertificate): number {
   return Math.round(startMs(certificate) + share * (certificate.expiresAtMs - startMs(certificate)));
 }
 
-/** A short-lived certificate waits less, so that it too gets several tries before it expires. */
+/**
+ * When to retry a failed order. A short-lived certificate waits less, so that it too gets several tries before it
+ * expires.
+ */
 function retryMs({ atMs, count }: OrderFailure, certificate: IssuedCertificate | null, nowMs: number): number {
-  // The clock was set back since.
+  // The failure lies in the future, so the clock was set back. Retry now.
   if (atMs > nowMs) return nowMs;
   const lifetimeMs = certificate === null ? Number.POSITIVE_INFINITY : certificate.expiresAtMs - startMs(certificate);
   const doubledMs = Math.min(BACK_OFF.firstMs, lifetimeMs / 100) * 2 ** (count - 1);

@@ -6,7 +6,7 @@ import { rewriteBinding } from '@idunn/release';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { type DomainDeps, readLive } from './list.ts';
 
-/** A command for any service of the fleet invalidates the preconditions of an attempt. */
+/** How often a deployment is submitted. A command for any service of the fleet can invalidate an attempt. */
 const DEPLOY_ATTEMPTS = 8;
 
 export interface RouteEdit {

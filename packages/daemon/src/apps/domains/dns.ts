@@ -20,7 +20,9 @@ const PRIVATE =
 const servedOf = (own: readonly string[], listenHost: string): readonly string[] =>
   own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
 
-/** Idunn does not know the address of a cluster's ingress, or of a machine that is silent. */
+/**
+ * A machine's IP addresses. The list is empty for a cluster, whose ingress Idunn does not know, and a silent machine.
+ */
 export async function machineAddresses(hosts: Hosts, binding: Binding): Promise<readonly string[]> {
   const port = isClusterBinding(binding) ? undefined : hosts.on(binding.node).certificates;
   return (await port?.addresses().catch(() => [])) ?? [];
@@ -76,7 +78,7 @@ export async function checkDns(
     const isPrivate = addresses.some((address) => PRIVATE.test(address));
     return result('here', `${found}, which is this server${isPrivate ? ', but only in its private network' : ''}.`);
   }
-  // The records may have changed since the order, so a certificate earns no tick.
+  // A certificate does not prove that DNS is right, because the records may have changed since it was ordered.
   if (hasCertificate && !addresses.some((address) => own.includes(address))) {
     return result('unknown', `${found}. The name led to this server when it got its certificate.`);
   }

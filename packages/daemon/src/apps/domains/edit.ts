@@ -1,3 +1,5 @@
+// Edits the text of a binding when domains are added or removed.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ChangeDomainsRequest } from '@idunn/client';
 import {

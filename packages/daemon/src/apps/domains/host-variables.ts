@@ -1,3 +1,5 @@
+// Keeps the variables that hold a service's own domain or address in step with its route.
+
 import { urlOf } from '@idunn/authority';
 import {
   addressValue,
@@ -46,7 +48,7 @@ function followed(
   const [old, names] = [namesOf(before), namesOf(after)];
   if (HOST_VARIABLES.hosts.test(name)) {
     if (old.length + names.length === 0) return server === undefined ? value : changedList(value, [], [server]);
-    // `init` writes a bare "*" for want of a domain. An image's own health check, or a link, may need it.
+    // `init` writes a bare "*" while there is no domain. An image's own health check, or a link, may still need it.
     const { environment, source, route } = after.binding;
     const isStandIn = environment[name] === '*' && source.image === undefined && route?.internal === undefined;
     return changedList(isStandIn && old.length === 0 ? '' : value, old, names) || 'localhost';

@@ -10,7 +10,7 @@ const deployKeys = new Map<string, ReturnType<typeof newDeployKey>>();
 
 export interface DraftAccess {
   readonly login?: Parameters<GitSource['look']>[0]['login'];
-  /** For `[source]`. They name the secret, and never hold its value (F30). */
+  /** The lines for the binding's `[source]`. They name the secret, and never hold its value (F30). */
   readonly lines: readonly string[];
   readonly secrets: Readonly<Record<string, string>>;
   readonly deployKey?: string;

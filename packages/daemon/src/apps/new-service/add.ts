@@ -112,7 +112,7 @@ export async function deleteBinding(file: string, stateRoot: string | undefined)
   await rm(file);
 }
 
-/** Deletes no file. The empty directories that `addService` made would keep the name from being used again. */
+/** Removes empty directories, and no file. Those that `addService` made would keep the name from being used again. */
 async function removeEmpty(directory: string): Promise<void> {
   for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
     if (entry.isDirectory()) await removeEmpty(join(directory, entry.name));

@@ -66,7 +66,7 @@ export async function draftService(
   const replaces = replaced !== null;
   const obstacles = await obstaclesOf(deps, read.value, { file: path, port, replaced });
   const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
-  // Something may take the first free port before the user agrees. The next one then serves as well.
+  // The digest leaves out a port that Idunn chose. If it is taken before the user agrees, the next free one will do.
   const digest = digestBytes(wishes.port === undefined ? text.replaceAll(CHOSEN_PORT, '') : text);
   const route = valueAt(tomlOrEmpty(text), ['route']);
   const isWebsite = route !== undefined && valueAt(route, ['protocol']) !== 'tcp';
@@ -152,7 +152,7 @@ async function obstaclesOf(
     const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
     return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
   }
-  // The new app would be linked to the server, and so to the data, of a deleted one.
+  // Look for a server that a deleted app of this name has left. The new app would be linked to its data.
   const left = servers.map(({ kind }) => `${target}-${kind}`).find((one) => context.fleet.last.targets.includes(one));
   if (left !== undefined && replaced === null) {
     const rest = `${remedy} Or run idunn remove ${left} --delete-state, and delete its binding.`;

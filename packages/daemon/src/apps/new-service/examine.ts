@@ -76,7 +76,7 @@ export function examine(asked: Examination): Answer<Examined> {
   const stateRoot = stateRootOf(asked.data, target);
   const { binding: text, missing, ...files } = filesOf(proposal, facts, { stateRoot, port, users, access });
   const recipe = committed ?? shortened(files.recipe);
-  // The values that are asked for are no mistakes in the files.
+  // Leave out the values that the form asks for, so that they do not count as mistakes in the files.
   const plain = filesOf(service === null ? proposal : { ...service, asked: [] }, facts, { stateRoot, port, access });
   const complete = committed ?? plain.recipe;
   const tasks = service === null ? [] : [...service.processes, service.releaseCommand ?? []].flat();

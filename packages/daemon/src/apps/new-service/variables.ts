@@ -3,7 +3,10 @@ import { withVariable } from '@idunn/config';
 
 type Variables = ServiceWishes['variables'];
 
-/** Idunn's own secrets, such as its login to a database, have names in lower case. No variable may fill one. */
+/**
+ * The name of a variable's secret. Idunn's own secrets, such as its login to a database, have names in lower case. No
+ * variable may fill one.
+ */
 const secretOf = (name: string): string => (/^[A-Z]/.test(name) ? name : `env.${name}`);
 
 export const withVariables = (binding: string, variables: Variables = []): string =>

@@ -5,7 +5,7 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import { getDomain } from 'tldts';
 import type { FollowedRecord } from './record.ts';
 
-/** Above the ports that `idunn init` chooses. */
+/** The default port of local previews. It lies above the ports that `idunn init` chooses. */
 const LOCAL_PORT = 8_800;
 export const WEEK_MS = 7 * 86_400_000;
 /**
@@ -35,7 +35,7 @@ export function addressOf({ route }: Binding, { domain, listen, certificate, key
 export const previewUrl = (app: Binding, { listen, tls }: PreviewAddress, host: string): string =>
   urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes: app.route?.prefixes } as never);
 
-/** A route without names answers for every name, and so for a preview that is not live yet, or no longer. */
+/** Refuses a port that has a route without names. That route would answer for any preview that is not live. */
 export function whyCaughtByOther({ bindings }: Pick<Fleet, 'bindings'>, { listen }: PreviewAddress): Refusal | null {
   const other = [...bindings.values()].find(
     ({ binding: { route } }) => route?.listen.port === listen.port && route.names.length === 0,
@@ -50,7 +50,7 @@ export function whyCaughtByOther({ bindings }: Pick<Fleet, 'bindings'>, { listen
 /** The registrable domain. A page can read and set cookies for all of it, and browsers treat it as one site. */
 const siteOf = (name: string): string => getDomain(name.replace(/^\*\./, 'x.'), { allowPrivateDomains: true }) ?? name;
 
-/** No proxy can keep a cookie from a page's scripts, so only another site keeps production's from a branch. */
+/** Refuses previews on production's site. A branch's scripts could read its cookies, and no proxy can prevent that. */
 export function whySameSite({ bindings }: Pick<Fleet, 'bindings'>, settings: PreviewSettings): Refusal | null {
   const site = siteOf(`x.${settings.domain}`);
   const names = [...bindings.values()].flatMap(({ binding }) =>

@@ -28,7 +28,7 @@ export interface PreviewOrder {
     'environment' | 'workers' | 'private_images' | 'memory_bytes' | 'cpu_millis'
   >;
   readonly bindings: ReadonlyMap<string, BindingDocument>;
-  /** The app is the first. */
+  /** The services of the preview, with the app first. */
   readonly members: readonly PreviewMember[];
   /** The keys of `[source]` that choose the commit. */
   readonly source: Table;
@@ -48,7 +48,7 @@ export interface PreviewOrder {
 export interface GeneratedBinding {
   readonly member: PreviewMember;
   readonly bound: BindingDocument;
-  /** It is built from the app's branch. */
+  /** Whether this service is built from the app's branch. */
   readonly sharesSource: boolean;
   readonly secrets: Readonly<Record<string, SecretSource>>;
   readonly random: readonly string[];
@@ -159,7 +159,7 @@ const isCalled = ({ app, bindings, members }: PreviewOrder): boolean =>
     .some(({ service }) => service === app.binding.target);
 
 function buildTables({ binding, written, secrets }: Original, { environment }: PreviewOrder['settings']) {
-  /** It gets no `[secret]` table, so no recipe can ask for it. */
+  /** Copies one of production's secrets. The copy gets no `[secret]` table, so no recipe can ask for it. */
   function copied(kind: 'access' | 'shared', { secret }: { readonly secret: string }): Table {
     const name = `${kind}.${secret}`.slice(0, 100);
     secrets[name] = { kind, secret };
@@ -174,7 +174,7 @@ function buildTables({ binding, written, secrets }: Original, { environment }: P
     environment: mapValues(one.environment, (value, variable) => {
       const given = settingOf(Object.hasOwn(environment, variable) ? (environment[variable] ?? null) : null);
       if (given?.kind === 'secret') return copied('shared', { secret: given.value });
-      // A wrong token would fail a download that works without one.
+      // A secret becomes empty instead of random, because a wrong token would fail a download that works without one.
       return given?.value ?? (typeof value === 'string' ? withoutCredentials(variable, value) : '');
     }),
   }));
@@ -242,7 +242,7 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
     })),
     endpoint: binding.endpoint && {},
     limits: unlessEmpty({ ...Object(written['limits']), ...(!isServer && pick(settings, 'memory_bytes cpu_millis')) }),
-    // Production's requests are not for a branch to see.
+    // Turn the replay off, because a branch must not see production's requests.
     rehearsal: isServer ? undefined : { ...pick(written['rehearsal'], 'timeout_ms copy_limit_bytes'), replay: 'off' },
   };
   const files = Object.entries(binding.compose?.untracked ?? {}).flatMap(([path, file]) =>

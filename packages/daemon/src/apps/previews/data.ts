@@ -32,7 +32,7 @@ export interface DataCopyOrder extends DataOrder {
 
 interface SeedOrder extends DataOrder {
   readonly argv: readonly string[];
-  /** Of a Compose project. It defaults to the website's. */
+  /** The container of a Compose project that runs the seed. It defaults to the website's. */
   readonly container?: string | undefined;
 }
 
@@ -50,7 +50,7 @@ export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise
   const { scrubBackup } = drivers.hosts.local;
   if (scrubBackup === undefined) throw new TypeError('a daemon runs on Linux');
   if (scrub === undefined && neutralise.length === 0) throw new TypeError('the binding says how to scrub a copy');
-  // I13
+  // A revoked build must not run (I13).
   const permitted = parts.engine.releases.permit(build);
   if (!permitted.ok) return permitted;
   const keeper = new BackupKeeper(context, drivers, parts.engine);

@@ -24,7 +24,7 @@ export const isOvertaken = (step: PreviewStep, begun: PreviewWish, now: PreviewW
 export function together(earlier: MigrationEffect | null, later: MigrationEffect | null): MigrationEffect | null {
   if (earlier === null || later === null) return earlier ?? later;
   const verdicts = [earlier.oldVersionSurvives, later.oldVersionSurvives];
-  // The later one was tried with the branch's earlier commit, which proves nothing about production's (I10).
+  // The later migration was tried with the branch's earlier commit, which proves nothing about production's (I10).
   const oldVersionSurvives = verdicts.includes(false) ? false : null;
   const isMeasured = earlier.pauseMs !== null && later.pauseMs !== null;
   return { oldVersionSurvives, pauseMs: isMeasured ? (earlier.pauseMs ?? 0) + (later.pauseMs ?? 0) : null };

@@ -56,7 +56,7 @@ const newOperationId = ({ context: { machine } }: PreviewDeps): string => rising
 
 async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
   const woken = await parts.sleep.keepAwake(target);
-  // A commit that cannot wake must not keep the next one from replacing it.
+  // Go on even if the preview did not wake, so that a broken commit can be replaced.
   using _ = woken.ok ? woken.value : null;
   return await use();
 }

@@ -39,17 +39,17 @@ export async function loginOf({ context: { secrets } }: PreviewDeps, service: st
   return read.ok ? ok({ user: 'preview', password: read.value.toString().trim() }) : read;
 }
 
-/** It depends on the password, so `hasOtherPassword` needs no slow hash. */
+/** The salt of a preview's password hash. It depends on the password, so `hasOtherPassword` needs no slow hash. */
 const saltOf = ({ salt }: PreviewRecord, password: string): string =>
   digest(salt, `${PASSWORD}:${password}`).slice(0, 32);
 
-/** A new password reaches a preview only with its next deployment. */
+/** Whether a preview still has an older password. A new one reaches it only with its next deployment. */
 export function hasOtherPassword({ context }: PreviewDeps, record: PreviewRecord, password: string): boolean {
   const hash = context.fleet.last.fleet.bindings.get(record.name)?.binding.route?.password?.hash;
   return hash !== undefined && !hash.includes(saltOf(record, password));
 }
 
-/** `source` has the keys that choose the commit. Safe to repeat. */
+/** Writes a preview's bindings. `source` has the keys that choose the commit. Safe to repeat. */
 export async function grant(
   deps: PreviewDeps,
   record: PreviewRecord,

@@ -11,7 +11,10 @@ import type { PreviewDeps } from './deps.ts';
 import { partName, titleOf } from './names.ts';
 import type { PreviewMember, PreviewRecord } from './record.ts';
 
-/** Above the ports that `idunn add` and `init` choose, and below those that Linux gives to clients. */
+/**
+ * The ports of previews lie above the ports that `idunn add` and `init` choose, and below those that Linux gives to
+ * clients.
+ */
 const FIRST_PORT = 17_000;
 
 /** The app, its parts, and each server that one of them uses. A part that nothing calls is a worker. */
@@ -47,7 +50,7 @@ export async function chooseMembers(
     if (!server.ok) return server;
     const target = from === service ? name : partName(name, service, from ?? `${service}-hosted-db`);
     const [user, root] = [uniqueUser(fleet.directory, target), stateRootOf(data, target)];
-    // A removal deletes all of these, so none may be anybody else's.
+    // Check that all these names are unused, because removing the preview will delete whatever has them.
     const taken = [
       existsSync(bindingFileOf(deps, target)) || fleet.last.targets.includes(target) ? `The service ${target}` : [],
       (await deps.parts.engine.target(target)) === null ? [] : `The service ${target}`,

@@ -6,7 +6,7 @@ const PULL = /^refs\/(?:pull|merge-requests)\/(\d+)\/head$/;
 export const refOfBranch = (branch: string): string => BRANCHES + branch;
 export const branchOf = (ref: string): string | null => (ref.startsWith(BRANCHES) ? ref.slice(BRANCHES.length) : null);
 
-/** GitHub and Forgejo have the first, and GitLab the second. */
+/** The refs that a pull request may have. GitHub and Forgejo use the first form, and GitLab the second. */
 export const refsOfPull = (pull: number): string[] => [`refs/pull/${pull}/head`, `refs/merge-requests/${pull}/head`];
 export const pullOf = (ref: string): number | null => Number(PULL.exec(ref)?.[1]) || null;
 

@@ -95,7 +95,7 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   };
 }
 
-/** Another service can change its domain after the previews were made. */
+/** Checks the previews' address again, because another service may have changed its domain since they were made. */
 function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, own: readonly PreviewRecord[]) {
   if (own.length === 0) return null;
   const { fleet } = context.fleet.last;

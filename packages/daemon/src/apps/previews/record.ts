@@ -1,3 +1,5 @@
+// The stored record of a preview: what was asked for, and how far Idunn has got with it.
+
 import type { RecordKind } from '@idunn/kernel';
 import { migration, preview, previewData } from '@idunn/schemas';
 import { z } from 'zod';
@@ -38,7 +40,7 @@ const progress = z.strictObject({
   /** The last revision that was deployed or has failed. */
   revision: z.number(),
   resets: z.number(),
-  /** Each is recorded before anything of it exists, so that a removal finds it (I6). */
+  /** The preview's services. Each is recorded before anything of it exists, so that a removal finds it (I6). */
   members: z.array(member).readonly(),
   /** An `up` that the engine may or may not have taken. A repeat under this id runs it once (I12). */
   intent: z.strictObject({ revision: z.number(), operationId: z.string() }).nullable(),
@@ -50,14 +52,14 @@ const progress = z.strictObject({
 });
 export type PreviewProgress = z.infer<typeof progress>;
 
-/** It has no field `target`, so that it outlasts the removal of the preview's services. */
+/** A preview's record. It has no field `target`, so that it outlasts the removal of the preview's services. */
 export const previewSchema = z.strictObject({
   schema: z.literal('idunn.preview/v1'),
   name: z.string(),
   service: z.string(),
   ref: z.string(),
   host: z.string(),
-  /** Random. The stand-ins for secrets are derived from it. */
+  /** A random value, from which the substitutes for production's secrets are derived. */
   salt: z.string(),
   wish,
   progress,

@@ -67,7 +67,7 @@ export async function changePreview(
     const reason = `${origin} has no ${pull ? '' : 'branch '}${titleOf(refs[0] ?? '')}.`;
     return refused(refusal('source-ref-missing', reason, { remedy: 'Check the name, and push it there first.' }));
   }
-  // A fork's author could make another commit with the same first digits.
+  // Require the full commit id, because a fork's author could make another commit with the same first digits.
   if (branchOf(ref) === null && !/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/.test(commit ?? '')) {
     const reason = `The ${titleOf(ref)} may come from a fork, so only a commit that you name in full can run.`;
     const remedy = `Read its code, and then add: --commit ${head}`;
@@ -107,7 +107,7 @@ async function want(
   if (why !== null) return refused(why);
   await noteFollowed(state, service, (now) => ({
     orders: [...now.orders.filter((one) => atMs - one.atMs < WEEK_MS), ...(isOrdered ? [{ host, atMs }] : [])],
-    // If it is removed before the next look, that look must not take this commit for a push.
+    // Mark the commit as seen. If the preview is removed, the next poll must not take it for a new push.
     seen: now.seen && [...new Set([...now.seen, markOf(ref, commit)])],
   }));
   if (isNew || resets > 0) await note(state, isNew ? 'preview.added' : 'preview.reset', { service, ref, name }, by);

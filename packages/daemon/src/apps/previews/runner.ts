@@ -61,7 +61,7 @@ export class PreviewRunner {
       .finally(this.#changed);
   }
 
-  /** Records nothing more, so that the next daemon does not take this one's end for a failure. */
+  /** Stops recording results, so that the next daemon does not mistake this shutdown for a failed step. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -82,7 +82,9 @@ export class PreviewRunner {
     }
   }
 
-  /** A small server has room for one build at a time, and for one removal, which wakes a database server. */
+  /**
+   * Queues a step. A small server has room for one build at a time, and for one removal, which wakes a database server.
+   */
   async #inTurn(name: string, step: PreviewStep, running: Running): Promise<Outcome<unknown> | null> {
     const { signal } = running.abort;
     const left = Promise.withResolvers<null>();

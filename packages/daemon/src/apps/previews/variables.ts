@@ -76,7 +76,7 @@ export function previewVariables(
       give(name, { kind: 'stand-in', ...(kind === 'secret' ? { secret: value } : { text: value }) }, always);
       found.random.push(name);
     } else if (kind === 'secret' || name === RAILS_KEY || leadsOutside) {
-      // A recipe that lists the variable needs a value.
+      // A recipe that lists the variable needs a value, so it gets an empty one.
       if (!always) found.environment[name] = '';
       found.missing.push(name);
     } else {

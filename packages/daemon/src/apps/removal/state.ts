@@ -12,7 +12,7 @@ export interface StateDrivers {
   readonly hosts: { on(machine: string): StateHost };
 }
 
-/** `null` for a machine that was removed from the fleet: nothing there can be touched any more. */
+/** A machine's host, or `null` if the machine was removed from the fleet and can no longer be reached. */
 export function hostUnlessRemoved({ hosts }: StateDrivers, machine: string): StateHost | null {
   const host = hosts.on(machine);
   return host.link?.standing().kind === 'removed' ? null : host;

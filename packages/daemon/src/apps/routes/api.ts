@@ -10,7 +10,7 @@ import { isSearch, searchLog } from '../../monitoring/logs/search.ts';
 
 export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const serve = serving(server, parts);
-  // Any member of a region sets it while the home does not answer.
+  // Any member of a region may set maintenance while the service's home does not answer.
   const knowsInRegion: KnowsTarget = async (target) =>
     whereElse(parts, target) === null ? knows(target) : ok('known');
   serve('setMaintenance', { knows: knowsInRegion }, async ({ params, body, by }) =>

@@ -7,7 +7,7 @@ import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
 
 type Context = Pick<DaemonContext, 'fleet' | 'machine'>;
 
-/** The doctor's line about a machine reports its silence. */
+/** Ignores an agent's fault, because another line of `doctor` already reports that machine. */
 export function unlessSilent(fault: unknown): undefined {
   if (refusalOfAgent(fault) === null) throw fault;
 }

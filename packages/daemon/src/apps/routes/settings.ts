@@ -89,7 +89,7 @@ export class RouteSettingsKeeper {
     });
   }
 
-  /** Throws unless it is stored. A router that does not answer reads it when it is back. */
+  /** Stores a target's sleep state, and throws if that fails. A router that is away reads it when it is back. */
   setSleep(target: string, sleep: Sleep | undefined): Promise<void> {
     return this.#inTurn(target, async () => {
       // The target may have been removed meanwhile.
@@ -126,7 +126,7 @@ export class RouteSettingsKeeper {
     for (const target of new Set([...this.#missed, ...this.#onOlderAgent])) void this.follow(target);
   }
 
-  /** For a target that is removed. Another machine deletes its copy with the target's files. */
+  /** Deletes the settings of a removed target. Another machine deletes its copy with the target's files. */
   forget(target: string): Promise<void> {
     return this.#inTurn(target, async () => {
       this.#missed.delete(target);

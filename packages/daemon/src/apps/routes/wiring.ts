@@ -22,7 +22,7 @@ export function routeParts({ store, fleet }: DaemonContext, drivers: Drivers): R
       const { machine } = await keeper.placeOf(target);
       const { traffic, link } = drivers.hosts.on(machine);
       if (traffic === undefined || (link && link.standing().kind !== 'attached')) return refused(notAttached(machine));
-      // A webhook may have its token in its path.
+      // Redact the access log, because a webhook may have its token in its path.
       const atFirst = await admittedDossier(store, target);
       const redact = async (text: string, isNew: boolean): Promise<string> => {
         const admitted = isNew ? await admittedDossier(store, target) : atFirst;

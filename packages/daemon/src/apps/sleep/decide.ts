@@ -1,3 +1,5 @@
+// Decides which idle services fall asleep, which wake, and in what order. Pure.
+
 import type { Sleep } from '@idunn/drivers';
 import type { Headroom } from '@idunn/system';
 
@@ -5,11 +7,11 @@ export type SleepPhase = Sleep['phase'];
 
 /** What the bindings and plans say about a service. */
 export interface SleepRelations {
-  /** It needs these while it is awake. */
+  /** The services that this one needs while it is awake. */
   readonly providers: readonly string[];
   /** Its app and the app's parts, which wake with it. Empty for a part that has no visitors of its own. */
   readonly family: readonly string[];
-  /** `null` if it never sleeps. */
+  /** How long the service must be idle before it sleeps, or `null` if it never does. */
   readonly sleepAfterMs: number | null;
   readonly isPreview: boolean;
 }
@@ -17,7 +19,7 @@ export interface SleepRelations {
 /** A service that is up, at one look. */
 export interface ServiceAtLook {
   readonly target: string;
-  /** `null` while it is awake. */
+  /** The service's sleep phase, or `null` while it is awake. */
   readonly phase: SleepPhase | null;
   readonly idleMs: number;
   /** A request is open or waits, or Idunn is at work on it. */
@@ -32,14 +34,14 @@ export interface ServiceAtLook {
 export interface SleepEvidence {
   readonly services: readonly ServiceAtLook[];
   readonly relations: ReadonlyMap<string, SleepRelations>;
-  /** Callers keep these awake. They need not be up. */
+  /** The services that callers keep awake. They need not be up. */
   readonly pinned: readonly string[];
   readonly memory: Headroom['memory'];
 }
 
 export interface SleepDecision {
   readonly changes: readonly (readonly [target: string, phase: SleepPhase | null])[];
-  /** These count as idle from now on. */
+  /** The services that must make room in memory. They count as idle from now on. */
   readonly evicted: readonly string[];
   /** No preview starts until another one has stopped. */
   readonly awaitsRoom: boolean;
@@ -48,7 +50,7 @@ export interface SleepDecision {
 const MIB = 1_048_576;
 /** Memory is short below this share. That is before `memory-low` opens, and before builds are cancelled. */
 const ROOM = { share: 0.1, leastBytes: 128 * MIB, toStartBytes: 256 * MIB } as const;
-/** One page makes several requests, and its preview must not fall asleep between them. */
+/** The least idle time before a preview must make room. It must not fall asleep between the requests of one page. */
 const EVICT_AFTER_MS = 10_000;
 
 function reach(from: readonly string[], next: (target: string) => readonly string[]): Set<string> {

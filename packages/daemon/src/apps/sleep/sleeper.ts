@@ -4,7 +4,7 @@ import { type Clock, type Outcome, ok, RoundLoop, refusal, refused, type Timers,
 import type { Headroom } from '@idunn/system';
 import { decideSleep, isOver, neededBy, type ServiceAtLook, type SleepPhase, type SleepRelations } from './decide.ts';
 
-/** No event reports that a request has ended, or that a restart has stalled. */
+/** The polling intervals. No event reports that a request has ended, or that a restart has stalled. */
 const LOOK_MS = { moving: 200, resting: 5_000, shareOfLimit: 1 / 4 } as const;
 
 type Traffic = Pick<RouteMetrics, 'target' | 'sent' | 'sleeps' | 'heldNow' | 'members'>;
@@ -33,7 +33,7 @@ export interface SleeperDeps {
 export class Sleeper {
   readonly #deps: SleeperDeps;
   readonly #pins = new Set<{ readonly target: string }>();
-  /** `mark` changes with each use. */
+  /** When each service was last used. `mark` changes with each use. */
   readonly #used = new Map<string, { readonly mark: string; readonly atMs: number }>();
   readonly #closed = new Set<string>();
   #relations: ReadonlyMap<string, SleepRelations> = new Map();
@@ -164,7 +164,9 @@ export class Sleeper {
     };
   }
 
-  /** Once the engine may stop some activations, the order keeps to them. Their successors must not be stopped. */
+  /**
+   * Stores a new sleep phase. It keeps the activations that were first named, so that their successors are not stopped.
+   */
   #enter(target: string, phase: SleepPhase | null, current: readonly string[]): Promise<void> {
     const since = new Date(this.#deps.clock.wallMs()).toISOString();
     const activations = this.#deps.stored().get(target)?.activations ?? [...current];

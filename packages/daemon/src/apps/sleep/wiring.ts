@@ -9,7 +9,7 @@ import type { SleepParts } from './api.ts';
 import { ownLimitMs, relationsIn } from './relations.ts';
 import { Sleeper } from './sleeper.ts';
 
-/** A command goes on after this time, because it may be what mends a service that does not wake. */
+/** How long a command waits for a service to wake. It then goes on, because it may be the fix for that service. */
 const COMMAND_WAIT_MS = 20_000;
 
 export interface DaemonSleep extends SleepParts, Pick<Sleeper, 'start' | 'stop' | 'look'> {
@@ -20,7 +20,7 @@ export interface DaemonSleep extends SleepParts, Pick<Sleeper, 'start' | 'stop' 
   waking(): EngineApi;
 }
 
-/** `engine` is asked at each use, because the engine needs the port. */
+/** Sets up sleeping. `engine` is a function, because creating the engine needs the sleep port. */
 export function wireSleep(
   { fleet, store, machine, log }: DaemonContext,
   { hosts, routeSettings }: Drivers,

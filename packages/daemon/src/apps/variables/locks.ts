@@ -34,7 +34,9 @@ export function whyVariableLocked(
   return written.value && 'secret' in written.value ? whySecretLocked(binding, written.value.secret) : undefined;
 }
 
-/** A setting from an earlier release may be one that only an operator could give. */
+/**
+ * Why the page may not restore a setting of an earlier release, which only an operator may have been allowed to give.
+ */
 export function whySettingLocked(binding: Binding, name: string, setting: WrittenVariable | null): string | undefined {
   if (setting === null) return undefined;
   if ('text' in setting) return whyReadAtLaunch(name, setting.text);

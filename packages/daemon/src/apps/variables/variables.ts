@@ -67,7 +67,7 @@ export function variableParts(
     if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
   }
 
-  /** Compose gives a container only the variables that its file names, which surprises those who set one. */
+  /** Notes the changed variables that no container gets. Compose passes on only those that its file names. */
   async function unusedNotes(target: string, ref: string, changes: VariableChanges['changes']): Promise<string[]> {
     const survey = await projects?.surveyProject({ target, ref }, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
     return changes

@@ -103,7 +103,7 @@ export function storesInReach({ bindings }: Bound, own: Binding): string[] {
   return bindings.has(app) ? owners : [app, ...owners];
 }
 
-/** The app whose backups take this server's snapshots. That of an app without data has backups of its own. */
+/** The app whose backups take this server's snapshots. The server of an app without data has backups of its own. */
 export function snapshotTaker(fleet: Bound, target: string): Binding | null {
   const app = backupOfServer(fleet.bindings.get(target)?.binding) === 'snapshot' ? appOf(fleet, target) : null;
   return app?.state === undefined ? null : app;

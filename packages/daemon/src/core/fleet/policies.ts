@@ -44,7 +44,7 @@ export class Policies implements PolicyPort {
     return this.#watch.stop();
   }
 
-  /** A typing error elsewhere in a binding must not take its policy away (I10). */
+  /** The policy of an invalid binding. A typing error elsewhere in the file must not take the policy away (I10). */
   async #ofFaultyBinding(target: string): Promise<Evidence<NamedPolicy>> {
     const file = join(this.#context.fleet.directory, 'bindings', `${target}.toml`);
     const fault = this.#context.fleet.last.faults.find((one) => one.file === file);

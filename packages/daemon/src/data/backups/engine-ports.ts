@@ -51,7 +51,7 @@ export function withBackupSettings(
     ...(port.discardUndo && { discardUndo: port.discardUndo.bind(port) }),
     ...(port.moveIn && { moveIn: port.moveIn.bind(port) }),
   });
-  // Getters, because an agent's ports follow its greeting.
+  // These are getters, because an agent's ports depend on what it announces each time it connects.
   return {
     restore: { get: () => host.restore && restore(host.restore) },
     migration: { get: () => host.migration && migration(host.migration) },

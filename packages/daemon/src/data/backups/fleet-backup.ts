@@ -64,7 +64,9 @@ export async function backUpFleet(
   return packed.ok ? ok(answerOf(packed.value)) : packed;
 }
 
-/** The records are of one instant. The files are of the same if none of them changed from before it until after. */
+/**
+ * Copies the records and files consistently. The records are one snapshot, and no file may change while it is taken.
+ */
 async function copyAtOneInstant(
   context: MaintenanceContext,
   fleet: Fleet,

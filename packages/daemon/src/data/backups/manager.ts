@@ -89,7 +89,7 @@ export class BackupKeeper {
     return (await this.#projectBuild(plan))?.release;
   }
 
-  /** After a restore without code, this is not the build that served last. */
+  /** The build that a project's data belongs to. After a restore without code, it is not the one that served last. */
   async #projectBuild({ target, state }: Plan): Promise<ProjectBuild | undefined> {
     const records = state?.project && (await readDataRecords(this.#context.store, target));
     if (!records) return undefined;
@@ -107,8 +107,9 @@ export class BackupKeeper {
   }
 
   /**
-   * The snapshots come first. A job that ends between the two copies then runs again after a restore. In the other
-   * order it would be in neither. A snapshot that fails does not keep the app from being backed up.
+   * Backs up an app, after the snapshots of its queues. A job that ends between the two copies then runs again after a
+   * restore. In the other order it would be in neither. A snapshot that fails does not keep the app from being backed
+   * up.
    */
   async take(
     order: BackupOrder,
@@ -137,7 +138,7 @@ export class BackupKeeper {
       const { target } = first.value.manifest;
       return this.#take({ ...order, target }, signal, this.settingsOf(target), { takenAt, isWithApp: true });
     }
-    // Each retry would leave one more.
+    // Delete the snapshots of the failed backup, or each retry would leave more of them.
     for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
     return taken;
   }
@@ -154,7 +155,7 @@ export class BackupKeeper {
     const [settings, { fleet }] = [this.settingsOf(target), this.#context];
     const listed = await this.listTaken(target, settings);
     if (!listed.ok) return listed;
-    // What a restore replaced may well be broken.
+    // Skip the backups of data that a restore has replaced, because that data may be broken.
     const own = listed.value.backups.filter(
       ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
     );

@@ -57,7 +57,6 @@ export class BackupScheduler {
     this.#loop = new RoundLoop(deps.timers, () => this.#startDueWork());
   }
 
-  /** Applies changed bindings and starts due backups. Never waits, so a hung disk still opens an incident. */
   look(): void {
     void this.#loop.run();
   }
@@ -173,7 +172,7 @@ export class BackupScheduler {
     for (const target of this.#faulty) if (!this.#watched.has(target)) report(target, new Map([faultOf(target)]));
     for (const [target, watched] of this.#watched) {
       const failedTrial = this.#deps.trials?.failureOf(target) ?? null;
-      // That explains an incident of an earlier daemon, so the next good trial may close it.
+      // A failed test restore explains an earlier daemon's incident, so the next good one may close it.
       if (failedTrial !== null) watched.obstacles ??= [];
       const { dueMs, failure, obstacles } = watched;
       const causes = new Map(this.#faulty.has(target) ? [faultOf(target)] : []);

@@ -17,7 +17,7 @@ export interface BackupSettings {
   readonly location: BackupLocation;
   readonly schedule: Schedule | null;
   readonly keep: number;
-  /** Days between trials of a scheduled backup; 0 for none. */
+  /** Days between test restores of a scheduled backup; 0 for none. */
   readonly tryDays?: number;
   /** The binding names no schedule. */
   readonly isImplied?: true;

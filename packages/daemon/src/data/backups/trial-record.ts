@@ -6,9 +6,9 @@ import { z } from 'zod';
 const trialSchema = z.strictObject({
   schema: z.literal('idunn.backup-trial-record/v1'),
   target: z.string(),
-  /** The last trial of the target's newest backup. */
+  /** The last test restore of the target's newest backup. */
   last: backupTrial,
-  /** Each stays until a trial of that copy passes. One that was not tried proves nothing (I10). */
+  /** A failure stays until a test restore of that copy passes. One that could not run proves nothing (I10). */
   failures: z.strictObject({ local: z.string().nullable(), offsite: z.string().nullable() }),
 });
 export type TrialRecord = z.infer<typeof trialSchema>;
@@ -22,7 +22,7 @@ export const TRIAL_KIND: RecordKind = {
 export const keyOfTrial = (id: string): RecordKey => ({ space: TRIAL_KIND.space, kind: TRIAL_KIND.kind, id });
 
 const HOUR_MS = 3_600_000;
-/** A trial follows its backup by a while, and the backup a week later must still count. */
+/** The tolerance of the interval. A test restore runs a while after its backup, and next week's must still be due. */
 const SLACK_MS = 2 * HOUR_MS;
 export const TRY_AGAIN_MS = 6 * HOUR_MS;
 
@@ -44,7 +44,7 @@ export function recordAfter(before: TrialRecord | undefined, last: TrialRecord['
 type TrialSummary = Pick<TrialRecord['last'], 'triedAt' | 'outcome' | 'reason'>;
 const RECENT_ENTRIES = 1_000;
 
-/** The last trial of each file. One that could not run does not replace a result (I10). */
+/** The last test restore of each file. One that could not run does not replace a result (I10). */
 export async function trialsByFile(
   store: Pick<RecordStore, 'history'>,
   subject: string,
@@ -61,7 +61,9 @@ export async function trialsByFile(
   return trials;
 }
 
-/** Whether a scheduled backup of this time is to be tried. So trials run at the hour that was chosen for backups. */
+/**
+ * Whether a scheduled backup of this time is due for a test restore. These therefore run at the hour of the backups.
+ */
 export function isTrialOwed(record: TrialRecord | undefined, takenMs: number, everyDays: number): boolean {
   if (everyDays === 0 || record === undefined) return everyDays > 0;
   const { last } = record;

@@ -1,4 +1,4 @@
-// One trial or opening of a backup: which file, which release, and on which machine.
+// One test restore or opening of a backup: which file, which release, and on which machine.
 import { basename } from 'node:path';
 import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
 import type { BackupTrial, OpenedBackup } from '@idunn/client';
@@ -37,7 +37,7 @@ export async function runTrial(
   const host = backups.value;
   const record = await readRecord(context.store, 'target', target);
   async function tryWith(of: Plan, deployed: Deployable | null): Promise<Outcome<BackupFindings>> {
-    // I13
+    // A revoked build must not run (I13).
     const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
     const request = { file, plan: withRehearsalTime(of, record?.explicitWaits), ...release };
     const tooOld = tooOldFor(of.machine, 'a test restore');

@@ -4,14 +4,14 @@ import { type Outcome, type RecordStore, type Timers, Turns } from '@idunn/kerne
 import { IDUNN } from './manager.ts';
 import { isTrialOwed, keyOfTrial, recordAfter, TRIAL_KIND, type TrialRecord } from './trial-record.ts';
 
-/** The wait between a backup, or the daemon's start, and a trial. A new deployment settles, and an upload ends. */
+/** How long a test restore waits after a backup or the daemon's start, so that deployments and uploads can finish. */
 export const TRIAL_DELAY_MS = 600_000;
 
 export interface TrialsDeps {
   readonly store: Pick<RecordStore, 'list' | 'commit'>;
   /** Tries a file, or without one the newest backup and its off-site copy. */
   readonly run: (order: TrialOrder, signal: AbortSignal) => Promise<Outcome<BackupTrial>>;
-  /** Whether a scheduled trial should wait, because backups are being uploaded. */
+  /** Whether a scheduled test restore should wait, because backups are being uploaded. */
   readonly isBusy: () => boolean;
   /** Called when `failureOf` may have changed. */
   readonly changed: () => void;
@@ -25,13 +25,16 @@ export interface TrialOrder {
   readonly by: Requester;
 }
 
-/** Runs the trials of backups, one at a time in the fleet, and keeps the last result of each target. */
+/** Runs test restores, one at a time in the fleet, and keeps the last result of each target. */
 export class BackupTrials {
   readonly #deps: TrialsDeps;
   readonly #records = new Map<string, TrialRecord>();
-  /** The scheduled trials that wait or run. */
+  /** The scheduled test restores that wait or run. */
   readonly #planned = new Map<string, AbortController>();
-  /** The backup that a scheduled trial last ended on. A refusal leaves no record, and must not be repeated at once. */
+  /**
+   * The backup that a scheduled test restore last ended on. A refusal leaves no record, and must not be repeated at
+   * once.
+   */
   readonly #done = new Map<string, number>();
   readonly #turns = new Turns();
   readonly #stop = new AbortController();
@@ -56,7 +59,7 @@ export class BackupTrials {
     return failures?.local ?? failures?.offsite ?? null;
   }
 
-  /** A named file may be old or foreign, so only the newest backup decides the status. */
+  /** Runs a test restore. A named file may be old or foreign, so only the newest backup decides the status. */
   try(order: TrialOrder, outer: AbortSignal): Promise<Outcome<BackupTrial>> {
     const { target, file } = order;
     const signal = AbortSignal.any([outer, this.#stop.signal]);
@@ -69,7 +72,9 @@ export class BackupTrials {
     });
   }
 
-  /** Plans a trial if the target's newest scheduled backup is owed one, and otherwise withdraws a planned one. */
+  /**
+   * Plans a test restore if the target's newest scheduled backup is owed one, and otherwise withdraws a planned one.
+   */
   consider(target: string, takenMs: number, everyDays: number): void {
     const isOwed = isTrialOwed(this.#records.get(target), takenMs, everyDays) && this.#done.get(target) !== takenMs;
     if (!isOwed) return this.withdraw(target);
@@ -98,7 +103,7 @@ export class BackupTrials {
     this.#planned.delete(target);
   }
 
-  /** For a target that was removed. A later one of that name has other data. */
+  /** Forgets the results of a removed target. A later target of that name has other data. */
   async forget(target: string): Promise<void> {
     this.withdraw(target);
     if (this.#records.has(target)) await this.#keep(target, null);

@@ -21,7 +21,7 @@ export async function encrypted(
   content: AsyncIterable<Uint8Array>,
 ): Promise<AsyncIterable<Uint8Array> & { size(bytes: number): number; readonly fileKey: string }> {
   let fileKey = '';
-  // This recipient adds nothing to the header.
+  // This extra recipient only captures the file key, and adds nothing to the header.
   encrypter.addRecipient({
     wrapFileKey(key) {
       fileKey = Buffer.from(key).toString('hex');
@@ -41,5 +41,5 @@ export function decrypted(
   return decrypter.decrypt(ReadableStream.from(content));
 }
 
-/** The library has no codes for its errors. */
+/** Recognizes a wrong key by the error's text, because the age library has no error codes. */
 export const isWrongKey = (error: unknown): boolean => String(error).includes('no identity matched');

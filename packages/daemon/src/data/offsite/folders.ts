@@ -18,7 +18,7 @@ export async function ownFolders(state: string, id: string, identify = machineId
   const host = hostname().split('.')[0] ?? '';
   const fleet = await folderIn(join(state, 'offsite-fleet'), id);
   const identity = await identify();
-  // A fleet's backup leaves out names that begin with a dot.
+  // The name begins with a dot, so that the fleet's backup leaves this file out.
   const fileOf = (part = 'unknown'): string => join(state, `.offsite-machine-${part.replace('hardware:', '')}`);
   // A machine that gains or loses a network card keeps the other parts of its identity, and so its folder.
   const parts = identity.ok ? identity.value.split(' ') : [];

@@ -4,7 +4,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 
 /** How many of the newest backups of each target or fleet are always kept. */
 export const KEEP_LAST = 7;
-/** Clocks that differ by more are wrong. */
+/** If this machine's clock and the bucket's differ by more than this, one of them is wrong. */
 const SKEW_MS = 3_600_000;
 
 const OBJECT = /^([\w-]+\/[\w-]+)\/(([\w.-]+)_(\d{4}-\d\d-\d\dT\d\d)-(\d\d)-(\d\d\.\d{3}Z)_[a-z]+\.tar\.gz)\.age$/;
@@ -14,7 +14,10 @@ export const objectOf = (source: string, name: string): string => `${source}/${n
 /** The fleet's folder in `FLEET/MACHINE`. */
 export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
 
-/** `null` for an object that is no backup. Idunn leaves those alone. `uploadedMs` is by the store's clock, or 0. */
+/**
+ * Parses an object's name. Returns `null` if it is not a backup. Idunn leaves those alone. `uploadedMs` is by the
+ * store's clock, or 0.
+ */
 export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
   const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
   if (source === undefined || name === undefined || subject === undefined) return null;
@@ -23,7 +26,9 @@ export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredB
   return isMisdated ? { ...stored, uploadedAt: new Date(uploadedMs).toISOString() } : stored;
 }
 
-/** No target has a dot in its name. */
+/**
+ * The name under which the fleet's own backups are stored. It cannot clash, because no target has a dot in its name.
+ */
 export const fleetSubject = (id: string): string => `${id}.fleet`;
 export const isOfFleet = ({ subject }: Pick<StoredBackup, 'subject'>): boolean => subject.endsWith('.fleet');
 
@@ -32,11 +37,11 @@ type Dated = Pick<StoredBackup, 'name' | 'subject' | 'takenAt'>;
 export const newestFirst = <T extends Dated>(backups: readonly T[]): T[] =>
   backups.toSorted((a, b) => Date.parse(b.takenAt) - Date.parse(a.takenAt));
 
-/** Backups that are dated after now must not displace those that this machine takes now. */
+/** Leaves out the backups that are dated in the future, so that they do not displace new ones. */
 export const upTo = <T extends Dated>(nowMs: number, backups: readonly T[]): T[] =>
   backups.filter(({ takenAt }) => Date.parse(takenAt) <= nowMs);
 
-/** A backup is no newer than its upload, whatever its name says. */
+/** When a backup was made. It cannot be newer than its upload, whatever its name says. */
 export const madeAt = ({ takenAt, uploadedAt }: StoredBackup): string => uploadedAt ?? takenAt;
 
 const lastMadeFirst = (stored: readonly StoredBackup[]): StoredBackup[] =>

@@ -62,7 +62,10 @@ export class LocalBackups {
     return { backups, faults };
   }
 
-  /** A machine on which nothing has served must not upload a backup that would look like the fleet's newest. */
+  /**
+   * Whether any service has served here. A machine on which nothing has served must not upload a backup that would look
+   * like the fleet's newest.
+   */
   async hasServed(): Promise<boolean> {
     for (const target of this.#context.fleet.last.targets) {
       if ((await builtLast(this.#context.store, target)) !== null) return true;

@@ -35,8 +35,8 @@ export const sourcesIn = (state: string): string => join(state, 'sources');
 export const bundleOf = (state: string, target: string): string => join(sourcesIn(state), `${target}.bundle`);
 
 /**
- * Holds the key of one object: the target's newest upload, whose content is on this machine anyway. So a trial can
- * decrypt that copy, and the daemon still opens no other. A fleet's backup leaves out names that begin with a dot.
+ * Holds the key of one object: the target's newest upload, whose content is on this machine anyway. So a test restore
+ * can decrypt that copy, and the daemon still opens no other. A fleet's backup leaves out names that begin with a dot.
  */
 export const fileKeyPath = (state: string, target: string): string => join(state, `.offsite-key-${target}`);
 

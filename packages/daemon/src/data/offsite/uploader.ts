@@ -54,7 +54,7 @@ export class OffsiteUploader {
   #followed: string | undefined;
   /** When the next round is due, by the wall clock. */
   #dueMs = 0;
-  /** The daemon before this one may have ended just after a deployment. */
+  /** Initially true, because the previous daemon may have stopped just after a deployment. */
   #isDeployed = true;
   /** The last backup of the fleet failed. */
   #isFleetOwed = false;
@@ -208,7 +208,10 @@ export class OffsiteUploader {
     return [...faults, ...listed.faults];
   }
 
-  /** Also due after each target's backup, so that the bindings, secrets and commits that go with it are there too. */
+  /**
+   * When the fleet's next backup is due. It is also due after each target's backup, so that the bindings, secrets and
+   * commits that go with it are there too.
+   */
   #fleetDueMs({ schedule }: OffsiteSettings, backups: readonly LocalBackup[]): number {
     const [newest] = newestFirst(upTo(this.#deps.clock.wallMs(), backups));
     if (newest === undefined || !isOfFleet(newest)) return 0;

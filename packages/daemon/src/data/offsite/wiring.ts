@@ -84,7 +84,7 @@ export function wireOffsite(
         if (watch.markerOf(target) !== undefined) continue;
         if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(now.fleet, target)) continue;
         const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
-        // Manual backups are never deleted.
+        // Take it as a scheduled backup, because manual ones are never deleted.
         const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
         if (one.ok) await prune(target, one.value.file);
         else if (one.refusal.code !== 'nothing-to-back-up') taken = one;

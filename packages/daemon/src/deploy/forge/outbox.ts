@@ -4,7 +4,7 @@ import type { CommitStatus, SendResult } from './status-api.ts';
 /** GitHub asks for a second between two writes. Each failure doubles the wait, so the tries span four minutes. */
 export const GAP_MS = 1_000;
 export const ATTEMPTS_LIMIT = 8;
-/** Beyond it, the oldest statuses are dropped. */
+/** The most statuses that wait to be sent. Beyond that, the oldest are dropped. */
 export const WAITING_LIMIT = 256;
 
 /** Returns a function that queues a status. They go out one at a time, and only the newest of a commit and context. */

@@ -29,7 +29,7 @@ export class Statuses {
   readonly #tried: Pick<TriedCommits, 'of'>;
   readonly #stopped: AbortSignal;
   readonly #turns = new Turns();
-  /** These three are by service. */
+  /** The three maps below are keyed by service. */
   readonly #outboxes = new Map<string, (status: CommitStatus) => void>();
   readonly #pendingTransaction = new Map<string, string>();
   readonly #last = new Map<string, SendResult & { readonly atMs: number }>();

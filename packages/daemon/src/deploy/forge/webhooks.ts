@@ -12,7 +12,7 @@ import { type SignatureCheck, signatureCheck } from './signature.ts';
 
 /** GitHub and GitLab send no larger payload. */
 export const DELIVERY_LIMIT_BYTES = 25 * 1024 * 1024;
-/** The least time between two hints about one service. */
+/** The least time between two checks of a service's origin that webhooks trigger. */
 export const HINT_GAP_MS = 1_000;
 /** Every refusal takes this long, so that its time does not tell whether the service has a secret. */
 export const REFUSAL_MS = 250;
@@ -20,7 +20,7 @@ export const REFUSAL_MS = 250;
 const TOO_LARGE = problemOf(refusal('request-invalid', 'A delivery may have at most 25 MiB.'));
 const UNSIGNED = problemOf(refusal('webhook-unsigned', 'The delivery is not signed with this service’s secret.'));
 
-/** The form that GitLab requires of a signing token. The other forges take any text. */
+/** A new webhook secret, in the form that GitLab requires of a signing token. The other forges take any text. */
 const freshSecret = (): string => `whsec_${randomBytes(32).toString('base64')}`;
 
 type WebhookDeps = Pick<DaemonContext, 'fleet' | 'secrets' | 'machine' | 'log'>;
@@ -93,7 +93,7 @@ export class Webhooks {
   }
 }
 
-/** False if the body is too large. Rejects if the sender goes away. */
+/** Feeds the body to the signature check. Returns false if the body is too large. Rejects if the sender goes away. */
 async function readBody(request: IncomingMessage, check: SignatureCheck): Promise<boolean> {
   let bytes = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {

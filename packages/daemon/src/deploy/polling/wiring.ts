@@ -7,7 +7,7 @@ import { whyNotAlone } from '../batches/routes.ts';
 import { type PollDeps, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
 
-/** `api` is asked at each use, because the API shows the poller's status. */
+/** Sets up polling. `api` is a function, because the API in turn needs the poller's status. */
 export function wirePolling(
   { store, fleet, machine, log }: DaemonContext,
   drivers: Drivers,

@@ -39,7 +39,7 @@ export const imagesOn = (context: DaemonContext, secrets: SecretSources, names: 
   },
 });
 
-/** The driver's remedies are for packages. */
+/** Remedies for images. They replace those of the registry driver, which speak of packages. */
 const REMEDIES: Readonly<Record<string, string>> = {
   'package-unknown': 'Check the image’s name and tag.',
   'registry-denied':

@@ -8,7 +8,7 @@ import { type KnowsTarget, serving } from '../../access/api/serve.ts';
 const AT_ONCE = 4;
 const LIMIT_MS = 6 * 3_600_000;
 const PROGRESS_EVERY_MS = 250;
-/** Signatures and an SBOM, in base64. */
+/** The body must have room for signatures and an SBOM, in base64. */
 const BODY_LIMIT_BYTES = 12 * 1_048_576;
 
 /** `POST /v1/packages` answers with its progress, and works only while that answer is open. */

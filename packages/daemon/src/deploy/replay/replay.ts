@@ -1,3 +1,5 @@
+// Replays recent requests against a new version on a copy of the data, before visitors reach that version.
+
 import type {
   MachinePorts,
   ReplayedBuild,
@@ -13,16 +15,18 @@ import { outputMask } from './mask.ts';
 import { chooseSample, countVisits, type SampledRequest, type VisitedPages } from './sample.ts';
 import { isSuspect, judgeReplay, notTried } from './verdict.ts';
 
-/** How much of the access log counts as lately. */
+/** How far back the access log is read for requests to replay. */
 const LATELY = { lines: 50_000, ms: 7 * 86_400_000 } as const;
-/** A copy is cold, and has only what the live version leaves of the machine. */
+/**
+ * The timeout of a replayed request. A copy has cold caches, and gets only the resources that the live version leaves.
+ */
 const PATIENCE = { leastMs: 5_000, timesLive: 3 } as const;
-/** An address for documentation (RFC 5737). Some apps trust a visitor from loopback. */
+/** The client address of replayed requests, from the range for documentation (RFC 5737). Some apps trust loopback. */
 const VISITOR = '192.0.2.1';
 
 export interface ReplayDeps extends Pick<RouteParts, 'accessLog'> {
   readonly host: Pick<MachinePorts, 'migration'>;
-  /** They are no part of the plan, so a change applies without a new build. */
+  /** The binding's `[rehearsal]` settings. They are not part of the plan, so a change applies without a new build. */
   readonly settings: Binding['rehearsal'];
   /** See `explicitWaits`. */
   readonly explicit: readonly string[];
@@ -35,7 +39,7 @@ export interface RehearsalAnswers {
   readonly pages: readonly ReplayedPage[];
 }
 
-/** Chooses the requests for these builds. A text says why there are none. */
+/** Chooses the requests for these builds. If there are none, returns the reason as a string. */
 export async function sampleFor(
   deps: ReplayDeps,
   { candidate, live }: ReplayedBuilds,
@@ -75,7 +79,7 @@ export async function replay(
   const stakes = { target: candidate.plan.target, stops: settings.replay === 'stop' };
   if (suspects.length === 0) return judgeReplay(results, stakes);
   progress({ step: 'replay', text: `asking the live version for the ${suspects.length} that failed` });
-  // Its copy is not migrated: a migration that breaks a page would break it for both versions.
+  // The old version's copy is not migrated: a migration that breaks a page would break it for both versions.
   const compared = await ask(live, suspects, 'working');
   if (!compared.ok) return judgeReplay(results, { ...stakes, whyNoLive: clauseOf(compared.refusal, sample) });
   return judgeReplay(
@@ -132,7 +136,7 @@ export function requestOf(
   return { method, path: path.slice(prefix?.length) || '/', headers, timeoutMs };
 }
 
-/** The notes of a phase are one line, and a semicolon separates them. A reason may quote the app's output. */
+/** Shortens a refusal to one masked clause. A phase's notes share one line, and a reason may quote the app's output. */
 function clauseOf({ reason }: Refusal, sent: readonly SampledRequest[] = []): string {
   const mask = outputMask(sent.map(({ path }) => path));
   return mask(reason.replace(/(?:;|\.?\n|\.$)[^]*/, '')).slice(0, 300);

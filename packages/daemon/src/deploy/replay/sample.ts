@@ -1,3 +1,5 @@
+// Chooses a varied sample of requests from the access log, for a replay.
+
 import { REPLAY_LIMIT } from '@idunn/authority';
 import type { AccessRecord } from '@idunn/drivers';
 
@@ -5,7 +7,7 @@ export type SampledRequest = Extract<AccessRecord, { readonly path: string }> & 
 
 export const SAMPLE_LIMITS = {
   requests: REPLAY_LIMIT,
-  /** Of the paths that differ only in an id, or of the files of one type in one directory. */
+  /** The most requests for paths that differ only in an id, or for files of one type in one directory. */
   ofOneShape: 10,
   /** A slower or larger response is a stream, a long poll or a download. */
   durationMs: 5_000,
@@ -34,7 +36,7 @@ export function countVisits(log: readonly AccessRecord[], pages: VisitedPages = 
   return pages;
 }
 
-/** Chooses pages that are as varied as possible. Any beginning of the result is too. */
+/** Chooses pages that are as varied as possible. Every prefix of the result is varied too. */
 export function chooseSample(pages: VisitedPages, skipped: readonly string[]): readonly SampledRequest[] {
   const shaped = [...pages.values()]
     .filter(({ visit }) => !isSkipped(skipped, visit.path))

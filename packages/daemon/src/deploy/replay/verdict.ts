@@ -12,7 +12,7 @@ export interface PageComparison {
 }
 
 const NAMED_PAGES = 5;
-/** One failure proves nothing. There are more tries unless the time has run out. */
+/** A page must fail this often to count. It gets fewer tries only if the time has run out. */
 const LEAST_TRIES = 2;
 const LOGIN = /log[-_]?[io]n|sign[-_]?in|auth|sso|session/i;
 /** How the common runtimes say that a host cannot be found or reached. */
@@ -26,7 +26,9 @@ export const notTried = (because: string): ReplaySummary => ({
   warnings: [],
 });
 
-/** An error tracker connects after every error, so the attempt alone is no excuse. */
+/**
+ * Whether a page failed for lack of a network. An attempt to connect is not enough, because error trackers make one.
+ */
 export const lacksNetwork = ({ neededNetwork, status, output }: ReplayedPage): boolean =>
   neededNetwork && ((status ?? 0) > 500 || NO_NETWORK.some((words) => words.test(output.join('\n'))));
 
@@ -99,7 +101,7 @@ export function judgeReplay(
   return ok({ note: others === '' ? note : `${note} (not tried: ${others})`, ...rest, tried: count });
 }
 
-/** The access log has what the mask hides, for those who may read logs. */
+/** Says where to find a masked path: in the access log, for those who may read it. */
 const whereToFind = ({ path, atMs }: SampledRequest, target: string): string =>
   maskPath(path) === path
     ? ''

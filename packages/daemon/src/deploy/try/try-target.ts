@@ -64,7 +64,9 @@ export function targetTrier(context: DaemonContext, { hosts }: Drivers, engine: 
   };
 }
 
-/** The request names programs and variables, and the daemon's own user starts them, so it has a binding's power. */
+/**
+ * Why a trial is refused. Its request names programs that the daemon's user starts, so it is as powerful as a binding.
+ */
 export function whyNotTried({ target, node, source, prebuilt, compose }: Binding, by: Requester, isHere: boolean) {
   const not = (because: string, remedy = 'Deploy it with idunn up.'): Refusal =>
     refusal('feature-not-yet-supported', `${target} cannot be tried: ${because}.`, { remedy });

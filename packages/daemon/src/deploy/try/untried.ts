@@ -19,13 +19,13 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
   return async ({ target, ref, triedCommit }, signal) => {
     const bound = fleet.last.fleet.bindings.get(target);
     const { origin = '' } = bound?.binding.source ?? {};
-    // The request waits for this fetch, which a binding by hand with a remote origin is spared.
+    // Skip a hand-written binding with a remote origin, so that its request does not wait for a fetch.
     const isSpared = /:\/\/|@/.test(origin) && !hasMark(bound?.document.text, 'generated');
     if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
     // Another environment has run this recipe, or a signer vouches for the commit.
     const { staging_of: production, source } = bound.binding;
     if (production !== undefined || source.selection === 'signed-authorization') return null;
-    // On a restored server, only this shows that it has been live.
+    // On a restored server, only the recorded state shows that the service has been live.
     if ((await readRecord(store, 'target', target))?.state !== undefined) return null;
     if (triedCommit !== undefined) tried.set(target, triedCommit);
     const declared = await release.declare({ target, ...(ref !== null && { ref }) }, signal);

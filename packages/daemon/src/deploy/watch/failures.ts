@@ -4,7 +4,7 @@ import { type RecordStore, type Timers, Turns } from '@idunn/kernel';
 import { TAGS_ACTOR } from '../followed-tags/record.ts';
 import { FAILURE_KIND, type FailureRecord, keyIn } from './record.ts';
 
-/** A command may fail before its client has begun to follow it. */
+/** How long a client has to begin following a command, which may have failed before the client connects. */
 export const FOLLOW_GRACE_MS = 5_000;
 const FAILED: ReadonlySet<string> = new Set(['rejected', 'aborted', 'expired', 'rolled-back']);
 const REASON_CHARACTERS = 2_000;
@@ -13,7 +13,7 @@ export interface FailuresDeps {
   readonly store: Pick<RecordStore, 'list' | 'commit'>;
   readonly timers: Timers;
   readonly transaction: EngineApi['transaction'];
-  /** The outcome's own revision is that of the version which still serves. */
+  /** The commit that a transaction tried. Its outcome names only the version that still serves. */
   readonly triedCommit?: (transaction: string) => Promise<string | undefined>;
   /** Called when `detailOf` may have changed. */
   changed(target: string): void;
@@ -49,7 +49,7 @@ export class UnseenFailures {
   follow(transaction: string): () => void {
     const follower = { transaction };
     this.#followers.add(follower);
-    // In turn, because the failure may be on its way to the store.
+    // Queue this, because the failure may still be on its way to the store.
     this.#inTurn(transaction, async () => {
       const seen = [...this.#records.values()].find((one) => one.transaction === transaction);
       if (seen !== undefined) await this.#keep(seen.target, null);
@@ -99,7 +99,7 @@ export class UnseenFailures {
     this.#turns.take('failures', work).catch((fault: unknown) => this.#deps.onFault(fault, about));
   }
 
-  /** Reports first, because a full disk may be the very reason for the failure. */
+  /** Reports a failure, and then stores it. The report comes first, because a full disk may be the very cause. */
   async #keep(target: string, next: FailureRecord | null): Promise<void> {
     if (next === null) this.#records.delete(target);
     else this.#records.set(target, next);

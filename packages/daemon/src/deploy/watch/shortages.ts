@@ -4,7 +4,7 @@ import { pause, type Timers, within } from '@idunn/kernel';
 import type { Headroom } from '@idunn/system';
 
 export const LOOK_MS = 10_000;
-/** A large disk is low only at `always`, because a tenth of it lasts long. */
+/** When a disk is low. For a large disk only the share `always` counts, because a tenth of it is still plenty. */
 const DISK = { share: 0.1, bytes: 5 * 1_024 ** 3, always: 0.05 } as const;
 const MEMORY_SHARE = 0.07;
 /** A shortage ends only with this much more room, so that an incident does not flap. */

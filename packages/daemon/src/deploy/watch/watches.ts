@@ -63,7 +63,7 @@ export class DeploymentWatches {
     }
   }
 
-  /** For a watch that an earlier release of Idunn began. */
+  /** Reconstructs the findings of a watch that an earlier release of Idunn began. */
   async #findingsFor({ target, shown }: WatchRecord): Promise<typeof NO_FINDINGS> {
     const { store } = this.#deps;
     const record = await readRecord(store, 'target', target);

@@ -24,8 +24,10 @@ export interface DaemonWatches {
   stop(): Promise<void>;
 }
 
-/** Watches deployments after their end, and the machines' disks and memory.
- * `api` is asked at each use, because the API shows the watches. */
+/**
+ * Watches deployments after their end, and the machines' disks and memory. `api` is a function, because the API shows
+ * the watches.
+ */
 export function wireWatching(
   context: DaemonContext,
   drivers: Drivers,

@@ -1,7 +1,10 @@
 import type { DoctorCheck } from '@idunn/client';
 import { FEATURES, type Fleet, placesOfBinding, refusedCell, type TargetPlace } from '@idunn/config';
 
-/** No file asks for these, so planning cannot refuse them. An operator would learn of them only in an emergency. */
+/**
+ * No configuration file asks for these commands, so planning cannot refuse them. An operator would learn of them only
+ * in an emergency.
+ */
 const COMMANDS = ['backup', 'exec', 'maintenance'] as const;
 
 /** Names the commands that the table of combinations refuses for each target. */

@@ -37,11 +37,11 @@ export function machinePorts(
     const rehearse: RehearseWithReplay = async (...order) => (await replays()).rehearse(...order);
     return {
       replay: { value: replay, configurable: true },
-      // The calls to an agent have no place for the requests.
+      // Only the local host can replay during a rehearsal, because the call to an agent cannot carry the requests.
       ...(host === hosts.local && { rehearseWithReplay: { value: rehearse, configurable: true } }),
     };
   }
-  // A spread would fix the optional ports, which change when the agent reconnects.
+  // Inherit instead of spreading. A spread would freeze the optional ports, which change when the agent reconnects.
   const portsOf = (host: Host): MachinePorts =>
     Object.create(host === hosts.local ? local : host, {
       // The engine wraps a further replica's ports in a Proxy, which may replace only configurable properties.

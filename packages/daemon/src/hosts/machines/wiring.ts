@@ -137,7 +137,7 @@ export function machineParts(
         const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat with --destroyed.`;
         return not('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
       }
-      // A cluster gets a record only to keep the word that it is destroyed.
+      // A cluster gets a machine record only to remember that an operator has declared it destroyed.
       const record = machines.entry(name) ?? (isCluster ? { ...FRESH, name, actor: by.actor } : null);
       if (record === null)
         return not('machine-name-unknown', `No machine with an agent is called ${name.slice(0, 63)}.`);

@@ -176,7 +176,10 @@ async function canListen(address: string): Promise<Outcome<'free'>> {
 
 const badAddress = (reason: string): Outcome<never> => refused(refusal('region-address-unusable', reason));
 
-/** An instance's host name follows from its address, which a group gives to later instances too. */
+/**
+ * This machine's default name in the region. An instance's host name follows from its address, which a group gives to
+ * later instances too.
+ */
 async function defaultName(context: DaemonContext, { autoScalingGroup }: Wish): Promise<Outcome<string>> {
   const identity = autoScalingGroup === undefined ? ok('') : await ec2Identity(awsOf(context));
   return identity.ok ? ok(instanceOf(identity.value)?.instanceId ?? nameOfHost()) : identity;

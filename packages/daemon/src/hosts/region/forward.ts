@@ -16,11 +16,11 @@ import { subjectsOf } from './subjects.ts';
 
 const NAMES = new Map<string, CallName>(Object.entries(CALLS).map(([name, { route }]) => [route, name as CallName]));
 
-/** This machine has its own view of every service, and shows that if the home does not answer. */
+/** The calls that this machine answers from its own view if the service's home does not answer. */
 const VIEWS: ReadonlySet<CallName> = new Set(['getStatus', 'listIncidents', 'getHistory', 'getGraph', 'followEvents']);
 /** The path of these calls names a machine, which may be another member. */
 const OF_MACHINE: ReadonlySet<CallName> = new Set(['getMachineUsage', 'getMachineDisks']);
-/** A status must come quickly, most of all when a machine has died. */
+/** How long such a call waits for the home. A status must come quickly, most of all when a machine has died. */
 const VIEW_WITHIN_MS = 5_000;
 
 interface Destination {
@@ -121,7 +121,8 @@ export class Forwarder {
     if (named === THIS_MEMBER || named === this.#membership.settings.machine) return null;
     if (typeof named === 'string') return { member: named, services: [] };
     if (OF_MACHINE.has(name)) return this.#memberInPath(request);
-    // A path is the home's. But if the backup is here, another file of that name must not be restored there.
+    // A path refers to the home's disk. If the file exists here, do not forward: the home might restore a different
+    // file.
     const { file, operationId } = fieldsOf(request.body);
     if (isOperator(request) && typeof file === 'string' && (await stat(file).catch(() => null))) return null;
     const subjects = subjectsOf(name, request);
@@ -153,7 +154,9 @@ export class Forwarder {
     return { actor: `${actor}@${this.#membership.settings.machine}`, tenant, rights, mayForward: services.length > 0 };
   }
 
-  /** The home deploys its own binding. Whoever edited the one here would believe that the edit is live. */
+  /**
+   * Refuses to forward if the binding was edited here. The home deploys its own copy, so the edit would not go live.
+   */
   async #editedHere(
     name: CallName,
     request: FastifyRequest,
@@ -181,7 +184,7 @@ export class Forwarder {
 
 const isOperator = ({ raw, headers }: FastifyRequest): boolean => !visitors.has(raw) && !(KEY_HEADER in headers);
 
-/** No other header passes, so a session's cookie stays on its machine. */
+/** The only headers that are forwarded. A session's cookie therefore stays on its machine. */
 const PASSED_HEADERS: ReadonlySet<string> = new Set(['last-event-id', KEY_HEADER]);
 
 function onward(name: CallName, { method, url, headers, body, raw }: FastifyRequest, signal: AbortSignal): PeerRequest {

@@ -85,7 +85,7 @@ export class Peers {
     return opened.ok ? opened : answerLost(name);
   }
 
-  /** A machine without power closes no connection, and neither does a daemon that hangs. */
+  /** Resolves when a member stops answering. Neither a power cut nor a hung daemon closes the connection. */
   async #untilSilent(member: string, over: AbortSignal): Promise<void> {
     for (;;) {
       await pause(this.#deps.timers, PULSE_MS, over);

@@ -63,7 +63,10 @@ export async function otherRelations(
   return new Map([...others].filter(([service]) => !isLocal(service)));
 }
 
-/** No member speaks for the service. It is not Ready (I10), but it will come back (I9), so its release still counts. */
+/**
+ * Describes a service that no member reports, from its claim. It is not Ready (I10), but it will come back (I9), so its
+ * release still counts.
+ */
 async function fromClaim(state: string, { service, release, wanted, home }: Claim): Promise<ServiceRelations | null> {
   const plan = (await keptManifest(state, service, release))?.plan;
   if (plan !== undefined && isStaticPlan(plan)) return null;

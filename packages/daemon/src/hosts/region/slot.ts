@@ -98,7 +98,7 @@ export class RegionSlot implements MembershipSlot {
     await this.#membership?.stop();
   }
 
-  /** From the local copy; `null` outside a region. */
+  /** The region as this machine last read it, or `null` outside a region. */
   view(): DeepReadonly<RegionAnswer> | null {
     return this.#membership?.view() ?? null;
   }

@@ -2,7 +2,10 @@ import { CALLS, type CallName, type ShapeName } from '@idunn/schemas/calls';
 import { fieldsOf } from '../../access/api/requester.ts';
 import { shapeOf } from '../../access/api/serve.ts';
 
-/** These name a service, but concern the files or the page of the machine that was asked. */
+/**
+ * These calls are never forwarded. They name a service, but concern the files or the page of the machine that was
+ * asked.
+ */
 const LOCAL: ReadonlySet<CallName> = new Set([
   'adopt',
   'draftService',

@@ -246,7 +246,10 @@ async function storesOf(packages: RegionPackages, service: string): Promise<Outc
   });
 }
 
-/** Of two users, only the start decides who gets the state. It checks few owners, so a copy must have just one. */
+/**
+ * The owner of a copy's files. With two users it is root, because only the start decides which gets the state. The
+ * start checks the owner of only a few files, so all must have the same.
+ */
 function ownerOfCopy({ launch: { identity }, state }: Plan): NonNullable<ServiceStores['owner']> {
   if (identity?.users.length !== 1) return { uid: 0, gid: 0 };
   return { uid: identity.users[0].uid, gid: (state?.group ?? identity.group).gid };

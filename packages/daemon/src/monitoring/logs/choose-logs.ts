@@ -11,7 +11,7 @@ export interface LogChoice {
   readonly follow?: boolean | undefined;
 }
 
-/** Whose launches follow one another: a replica's, or those of one container of a Compose project. */
+/** Identifies who wrote a log across launches: a replica, or one container of a Compose project. */
 function writerOf({ activation, process, replica }: LogName): string | number | undefined {
   const container = containerOfLaunch(activation);
   return container === null ? replica : `${process} ${container.number}`;

@@ -29,7 +29,7 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
 
 export const isLoopback = ({ hostname }: URL): boolean => /^(?:localhost|\[::1\]|127(?:\.\d+){3})$/.test(hostname);
 
-/** An address without a scheme counts as https, and OpenSSL's words for a plain server help nobody. */
+/** Rewords OpenSSL's obscure error for a plain HTTP server. An address without a scheme counts as https. */
 export const explained = (error: NodeJS.ErrnoException): Error =>
   error.code === 'EPROTO' ? new Error('the server does not speak https; if it speaks http, begin with http://') : error;
 
@@ -88,7 +88,7 @@ function mail(url: URL, { to = [], from }: AddChannelRequest): Outcome<ChannelAd
     : invalid('Mail needs a recipient, and only plain addresses.', 'Add --to you@example.org, once for each.');
 }
 
-/** `null` if the login's percent-encoding is broken. */
+/** Decodes the login of a URL. Returns `null` if its percent-encoding is broken. */
 export function loginOf({ username, password }: URL): { readonly user: string; readonly pass: string } | null {
   try {
     return { user: decodeURIComponent(username), pass: decodeURIComponent(password) };

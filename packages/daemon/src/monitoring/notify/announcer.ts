@@ -4,7 +4,7 @@ import { pause, type Timers } from '@idunn/kernel';
 import { commitText, lastLinesText, type Message, type SubjectOf, titleOf } from './message.ts';
 import { deploymentPlace } from './page-link.ts';
 
-/** How long bad news waits for an incident about the same deployment. */
+/** How long the announcement of a failure waits for an incident about the same deployment. */
 export const INCIDENT_WAIT_MS = 15_000;
 /** How many incidents about deployments are remembered. */
 const RECENT_LIMIT = 256;
@@ -30,7 +30,7 @@ const failureText = (refusal: Parameters<typeof errorLineOf>[0]): string =>
 /** Returns the listener that announces each ended deployment and rollback, in order, unless an incident reports it. */
 export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
   const { fleet, engine, timers, triedCommit, subjectOf, redact, announce, log } = parts;
-  /** Each of these stands for one deployment. */
+  /** The recently opened incidents. Each replaces the announcement of one deployment. */
   const opened: IncidentEvent[] = [];
   let turn: Promise<void> = Promise.resolve();
 

@@ -158,7 +158,7 @@ export class Channels {
     const send: Channel['send'] = async (notice, signal) => {
       const { title: summary, link } = await this.#messageOf(notice);
       if (!('title' in notice)) return way.deliver({ ...notice, summary, ...link }, signal);
-      // Its receiver knows only incidents, so a test is one that opens and closes.
+      // Such a receiver knows only incidents, so a test is an incident that opens and closes.
       const about = { schema: 'idunn.notice/v1', fleet, target: '_fleet', code: 'test', remedy: 'Nothing.' } as const;
       const at = new Date(wallMs()).toISOString();
       const test = { ...about, at, incident: freshId(), detail: summary, summary, ...link };
@@ -194,7 +194,7 @@ export class Channels {
     this.#all.delete(name);
   }
 
-  /** The first beat also waits, so that a daemon which keeps crashing after its start sends none. */
+  /** Sends heartbeats. Even the first waits a full interval, so that a daemon in a crash loop sends none. */
   #beat(channel: Channel): void {
     const loop = new RoundLoop(this.#parts.timers, async () => {
       const fault = await this.#deliver(channel, testMessage(this.#parts.fleet), this.#over.signal).catch(

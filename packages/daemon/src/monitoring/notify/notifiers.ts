@@ -11,7 +11,7 @@ import { readSigningKey } from './signing.ts';
 interface Wishes {
   readonly codes?: readonly string[] | undefined;
   readonly deployments?: boolean;
-  /** People read it. Any other channel leads to a program that knows only incidents. */
+  /** Whether people read this channel. Any other channel leads to a program that knows only incidents. */
   readonly isForPeople?: boolean;
 }
 

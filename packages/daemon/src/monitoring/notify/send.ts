@@ -58,7 +58,7 @@ async function sendMail({ url: address, to, from }: ChannelAddress, message: Lin
     signal.throwIfAborted();
     const sending = transport.sendMail({ ...mail, headers: { 'Auto-Submitted': 'auto-generated' } });
     const sent = await Promise.race([sending, once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
-    // A retry would write to the other recipients again.
+    // Never retry, because the other recipients would get the mail again.
     if (sent.rejected.length > 0) throw new DeliveryError(`the server refused ${sent.rejected.join(', ')}`, 'never');
     return `SMTP ${sent.response}`;
   } catch (error) {

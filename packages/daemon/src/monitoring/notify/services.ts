@@ -7,7 +7,7 @@ import { DeliveryError } from './notifier.ts';
 export interface ServiceRequest {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
-  /** `null` makes it a GET. */
+  /** The request's body. With `null`, the request is a GET. */
   readonly body: string | null;
 }
 
@@ -25,7 +25,7 @@ export function requestOf({ kind, url: address, to }: ChannelAddress, message: L
       url.searchParams.set('wait', 'true');
       return json({ content: markdown(message, 1_980, codeBlock), allowed_mentions: { parse: [] } });
     case 'mattermost':
-      // Only in code does Mattermost see no mentions, and it does not wrap code.
+      // Use a code block, where Mattermost ignores mentions. It does not wrap code, so wrap the text here.
       return json({ text: markdown(message, 3_980, (text) => codeBlock(wrapped(text))) });
     case 'telegram': {
       // Telegram finds mentions, commands and links in plain text, but not in `pre`.

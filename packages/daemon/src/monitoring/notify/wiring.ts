@@ -43,7 +43,7 @@ export async function wireNotify(
     timers: machine.timers,
     log: (text: string) => context.log.info({ part: 'notify' }, text),
     subjectOf: (target: string, commit: string) => drivers.subjects.of(target, commit),
-    // A broken branch must not wake anybody. Its author sees the commit's status.
+    // Previews send no notifications. The author of a broken branch sees the commit's status instead.
     isMuted: (target: string) => context.fleet.last.fleet.bindings.get(target)?.binding.preview_of !== undefined,
     // These read only the records, so that one target's failing disk or proxy delays no notice of another.
     commitOf: async (target: string) => (await builtLast(store, target))?.plan.source.commit,
@@ -59,7 +59,7 @@ export async function wireNotify(
     ...shared,
     appErrorOf: (event) => appErrorOf({ ...shared, store, logsOf }, event),
   });
-  // The settings answer, and not the page: the first notices leave before it listens.
+  // The dashboard's origin, read from the settings, because the first notices are sent before the page listens.
   async function pageOrigin(): Promise<string | null> {
     const domain = await readDomain(store);
     if (domain !== null) return originOf(domain);
@@ -69,7 +69,7 @@ export async function wireNotify(
   const announce = announcer({
     ...shared,
     triedCommit: (id) => tried.of(id),
-    // Nobody watches an update, so every channel hears of it.
+    // Nobody watches an automatic image update, so it is announced even to channels that did not ask for deployments.
     announce: (message, actor) => (actor === TAGS_ACTOR ? notifiers.tellPeople(message) : notifiers.announce(message)),
   });
   const file = join(directories.state, 'notify.json');

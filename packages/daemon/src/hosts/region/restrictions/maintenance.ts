@@ -5,7 +5,10 @@ import type { RouteSettingsKeeper } from '../../../apps/routes/settings.ts';
 
 export const maintenanceName = (service: string): string => `maintenance/${service}`;
 
-/** An older member would take the service over, and serve it. `floor` is absent until the bucket has answered. */
+/**
+ * Refuses maintenance while the region allows older members, which would ignore it after a failover. `floor` is absent
+ * until the bucket has answered.
+ */
 export function whyNoMaintenance(service: string, floor: number | undefined): Refusal | null {
   if (floor === undefined || floor >= FORMAT_3) return null;
   const reason = `The region still allows an older Idunn, which would not keep ${service} in maintenance.`;
