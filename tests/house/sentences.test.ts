@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OF_HINTS, OF_OTHER_PROGRAMS, OF_VALUES } from './lib/allowed-reads.ts';
+import { OF_HINTS, OF_OTHER_PROGRAMS, OF_REPHRASING, OF_VALUES } from './lib/allowed-reads.ts';
 import { type AllowedReads, messageReadFaults } from './lib/message-reads.ts';
 import { linesOf, readRepository, repositoryOf } from './lib/repository.ts';
 
@@ -8,7 +8,10 @@ const faultsIn = (source: string, allowed: AllowedReads = {}): number =>
   messageReadFaults(repositoryOf(new Map([['packages/web/src/sample.ts', source]])), [allowed]).length;
 
 test('no decision reads Idunn’s own sentences', () => {
-  assert.deepEqual(linesOf(messageReadFaults(readRepository(), [OF_OTHER_PROGRAMS, OF_VALUES, OF_HINTS])), []);
+  assert.deepEqual(
+    linesOf(messageReadFaults(readRepository(), [OF_OTHER_PROGRAMS, OF_VALUES, OF_REPHRASING, OF_HINTS])),
+    [],
+  );
 });
 
 test('the rule finds each way to read a message', () => {
@@ -21,6 +24,9 @@ test('the rule finds each way to read a message', () => {
     'PATTERN.exec(incident.detail)',
     "found.because !== 'not read'",
     'why.reason === NO_START',
+    "reason.replace(/^It failed: /, '')",
+    "remedy.replaceAll(ADVICE, '')",
+    "note?.split(', then ')",
     'SENTENCES.wait.plan.test(line)',
   ];
   for (const source of reads) assert.equal(faultsIn(source), 1, source);
@@ -31,6 +37,9 @@ test('the rule accepts codes, marks, comments and a program’s output', () => {
     '/^host-/.test(why.code)',
     "because === 'too-long'",
     "hasMark(note, 'stamp')",
+    "reason.replace(/\\.$/, ' and more')",
+    "remedy.split('\\n')",
+    "note.replace(MARKS.stamp, '')",
     "// reason.includes('x')",
     "stderr.includes('no such file')",
   ];

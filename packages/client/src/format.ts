@@ -203,7 +203,7 @@ export function namespaceOf(plan: AnyPlanAnswer): string | null {
 
 export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods. Only idunn down stops that.';
 
-export { matchesAny, SENTENCES, startsWithMark } from '@idunn/kernel/messages';
+export { hasMark, MARKS, matchesAny, missingVariablesOf, SENTENCES, startsWithMark } from '@idunn/kernel/messages';
 
 /** What a machine of a region has measured. */
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>

@@ -149,7 +149,11 @@ export function withAskedVariables(
       if (onlyAsks) return question(name, variable.why, variable.isSecret ? '' : 'VALUE', variable.isGuess !== true);
       variables.set(name, variable);
       asked.delete(name);
-      guesses.push({ ...declaredFact(what, variable.why), ...(variable.isGuess === true && { kind: 'suspected' }) });
+      guesses.push({
+        ...declaredFact(what, variable.why),
+        variable: name,
+        ...(variable.isGuess === true && { kind: 'suspected' }),
+      });
     };
     const ask = (why: AskedVariable['why']): void => {
       if (onlyAsks && !stated?.has(name)) return question(name, why, isSecret ? '' : 'VALUE', isSecret && value !== '');

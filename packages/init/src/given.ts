@@ -57,13 +57,14 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     given.push({ name, value, why, isGuess });
     const meaning = purpose === 'port' ? 'its port' : isAddress ? 'the address to listen on' : 'the place of its data';
     const isSaid = stores.some(({ id, guess }) => guess !== undefined && id === storeNamedBy({ name, value, why }));
-    if (isGuess && !isSaid) guesses.push(suspicion(`${name} gives it ${meaning}`, why));
+    if (isGuess && !isSaid) guesses.push({ ...suspicion(`${name} gives it ${meaning}`, why), variable: name });
   }
   return { variables: given, open, guesses, doubts };
 }
 
 const unsetSecret = ({ name, where }: ReadVariable): Doubt => ({
   what: `${name} (${where}) looks like a secret, and is not written into a file of the fleet`,
+  about: { unsettled: name },
   remedy: `If the program needs it, run idunn env set ${name} --secret.`,
 });
 

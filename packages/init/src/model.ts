@@ -18,6 +18,8 @@ export interface Guess {
   readonly step?: string;
   /** The path that it says is kept as state. Not shown. */
   readonly keptPath?: string;
+  /** The variable whose value it explains. Not shown. */
+  readonly variable?: string;
 }
 
 /** A line of code may run only under a condition, or never. So what cites one is no more than a suspicion. */
@@ -42,6 +44,8 @@ export interface Doubt {
     readonly variable?: string;
     /** The field of a recipe or a binding whose edit settles it. */
     readonly field?: { readonly target: string; readonly path: readonly string[] };
+    /** The variable that has no value, or the data file that lies outside the stores. */
+    readonly unsettled?: string;
     /** The deployment file that could not be used. */
     readonly unusableFile?: string;
     readonly isOfMigration?: true;

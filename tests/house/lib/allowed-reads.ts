@@ -3,6 +3,7 @@ import type { AllowedReads } from './message-reads.ts';
 /** These lines look for the words of another program, which a message may quote. */
 export const OF_OTHER_PROGRAMS: AllowedReads = {
   cli: ["'hang up'"],
+  config: ['/^Cron'],
   daemon: ['no identity matched'],
   drivers: [
     '/overlap/i',
@@ -18,6 +19,8 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'error presenting token',
     'unrecognized DNS provider',
     'could not resolve',
+    'domains had a problem',
+    'if the root CA',
   ],
   host: ['NO_RULE', 'note?.toString()'],
   kernel: ['A FileHandle object', 'NO_ROOM', "'locked'", 'OF_THE_PAGES', 'OF_A_RECORD', 'OF_A_BROKEN_TEXT'],
@@ -28,29 +31,41 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'NEW|OLD',
     'NO_TLS',
     'unsupported version',
-    'SCHEMA public',
     'does not exist',
     'No space left',
     'violates foreign key',
   ],
+  system: ['KILLED.test'],
 };
 
 /** These lines look for an id, a path, a command or markup in a message, whatever the words around it. */
 export const OF_VALUES: AllowedReads = {
-  authority: ['includes(migration.backup', 'includes(full)'],
-  cli: ['includes(restore)', "includes('idunn ')", 'includes(probe.said)'],
+  authority: ['includes(migration.backup', 'includes(full)', "replaceAll('SERVICE'"],
+  cli: ['includes(restore)', "includes('idunn ')", 'includes(probe.said)', 'replaceAll(/login', 'idunn init --fleet'],
   client: ['const quoted ='],
   daemon: ['includes(transaction)', 'includes(failure.transaction)'],
+  drivers: ['replace(DATABASE_REMEDY'],
+  host: ["replace('fleet.toml'"],
   init: ['includes(line)', 'py|go|java'],
   install: ['MARKS.goingBack'],
+  replication: ['/proc'],
+  stores: ['/proc'],
   web: ['matchAll(NAMED)', "? 'sentence'", '_replaced', '/^idunn ', "includes('“')"],
+};
+
+/** These lines shorten or rephrase a message that they pass on. If its words change, it passes unchanged. */
+export const OF_REPHRASING: AllowedReads = {
+  agent: ['beside this origin', '/^The binding'],
+  client: ['$1 the rollout', 'In $1, ran'],
+  daemon: ['--health names', 'add --replace', '/^Give the command'],
+  drivers: ['/^The rehearsal of', 'to protect the running', 'The time is up', "'It is'"],
+  release: ['/^Step ', '/^Input/'],
+  stores: ['/^PostgreSQL at'],
+  web: ['Its last lines:', ', in quotes'],
 };
 
 /** These lines still depend on Idunn's wording. Each only chooses a hint or a link to show. Add none. */
 export const OF_HINTS: AllowedReads = {
   client: ['(?:the|its) binding'],
-  daemon: ['const named = detail.match'],
-  install: ['settled.some'],
-  system: ["includes('memory')"],
-  web: ['GENERAL.test', 'idunn doctor|region'],
+  web: ['GENERAL.test'],
 };

@@ -16,14 +16,26 @@ const READS = [
   /\bSENTENCES\b[.;[]|\bmatchesAny\(/g,
 ];
 const COMPARISON = new RegExp(`${MESSAGE} [!=]== (?=')`, 'g');
+const EDIT = new RegExp(String.raw`${MESSAGE}(?: \?\? ''\)|\.\w+\(\))?\s*\??\.(?:replace|replaceAll|split)\(`, 'g');
+/** A string, a regular expression or a constant, as the first argument of a call. */
+const PATTERN = /^\s*(?:(['`/])(?:\\.|(?!\1)[^\\\n])*\1|(?!MARKS\.)[A-Z_]{3})/;
 
-/** The numbers of the lines that search a message, or compare it with several words. */
-function readsIn({ code, literals }: SourceFile): number[] {
+/** Whether a call with these arguments looks for words, and not only for punctuation or line ends. */
+function seeksWords(args: string): boolean {
+  const pattern = PATTERN.exec(args)?.[0] ?? '';
+  return /[a-z_]{2}/i.test(pattern.replaceAll(/(?:\\p|\$)\{.*?\}|\\./g, ' '));
+}
+
+/** The numbers of the lines that search a message, edit it by its words, or compare it with several words. */
+function readsIn({ code, literals, text: source }: SourceFile): number[] {
   const compared = [...code.matchAll(COMPARISON)].filter((match) =>
     literals.some(({ at, text }) => at === match.index + match[0].length && text.includes(' ')),
   );
   const searched = READS.flatMap((pattern) => [...code.matchAll(pattern)]);
-  return [...new Set([...searched, ...compared].map(({ index }) => lineOf(code, index)))];
+  const edited = [...code.matchAll(EDIT)]
+    .map((match) => ({ index: match.index + match[0].length - 1 }))
+    .filter(({ index }) => seeksWords(source.slice(index + 1)));
+  return [...new Set([...searched, ...edited, ...compared].map(({ index }) => lineOf(code, index)))];
 }
 
 /** For each package, pieces of the lines that may read a message. */

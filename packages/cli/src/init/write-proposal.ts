@@ -100,7 +100,10 @@ export async function writeProposal(
       ...ofUser.doubts,
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ].toSorted((one: Doubt, other: Doubt) => Number(other.isBlocking ?? false) - Number(one.isBlocking ?? false)),
-    guesses: [...proposal.guesses.map(({ step: _step, keptPath: _keptPath, ...shown }) => shown), ...ofUser.guesses],
+    guesses: [
+      ...proposal.guesses.map(({ step: _step, keptPath: _keptPath, variable: _variable, ...shown }) => shown),
+      ...ofUser.guesses,
+    ],
     asked: drafts.flatMap(askedOf),
     faults: checks.flatMap((one) => one?.faults ?? []),
     ...(checks.some((one, at) => one === null && drafts[at]?.proposal.kind !== 'server') && { isUnchecked: true }),

@@ -1,30 +1,57 @@
 import type { Verify, VerifyCheck } from '@idunn/client';
+import { CHECKS, withoutReplica } from '@idunn/kernel/messages';
 import { abridged, plural, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 /** What the checks are about. Any other check, such as that of a prebuilt artifact, keeps a line of its own. */
-const TOPICS = [
+const TOPICS: readonly { name: string; checks: readonly string[]; passed: string }[] = [
   {
     name: 'release',
-    checks: /^(?:incarnation|completion record|plan|build|launch contract|package)$/,
+    checks: [
+      CHECKS.incarnation,
+      CHECKS.completionRecord,
+      CHECKS.plan,
+      CHECKS.build,
+      CHECKS.launchContract,
+      CHECKS.package,
+    ],
     passed: 'the records of its build and settings agree',
   },
-  { name: 'signature', checks: /^(?:provenance.*|machine)$/, passed: 'the build’s signature is valid' },
-  { name: 'files', checks: /^(?:artifact .*|release directory|interpreter)$/, passed: 'unchanged since the build' },
-  { name: 'process', checks: /^(?:process.*|executable|argv|entry)$/, passed: 'it runs this release' },
-  { name: 'lease', checks: /^write lease$/, passed: 'the live version has it' },
-  { name: 'health', checks: /^(?:three truths|ready receipt)$/, passed: 'it has passed its health check' },
-] as const;
+  { name: 'signature', checks: [CHECKS.provenance, CHECKS.machine], passed: 'the build’s signature is valid' },
+  {
+    name: 'files',
+    checks: [CHECKS.artifact, CHECKS.releaseDirectory, CHECKS.interpreter],
+    passed: 'unchanged since the build',
+  },
+  {
+    name: 'process',
+    checks: [CHECKS.process, CHECKS.executable, CHECKS.argv, CHECKS.entry],
+    passed: 'it runs this release',
+  },
+  { name: 'lease', checks: [CHECKS.writeLease], passed: 'the live version has it' },
+  { name: 'health', checks: [CHECKS.threeTruths, CHECKS.readyReceipt], passed: 'it has passed its health check' },
+];
+/** A name may follow these codes. */
+const PREFIXES: readonly string[] = [CHECKS.artifact, CHECKS.process, CHECKS.provenance];
+/** The details of these checks do not say which part of the topic they are about. */
+const PARTS: ReadonlySet<string> = new Set([
+  CHECKS.artifact,
+  CHECKS.executable,
+  CHECKS.argv,
+  CHECKS.plan,
+  CHECKS.build,
+]);
 
 /** One line for a topic whose checks all passed. Otherwise, one for each check that did not. */
 function byTopic(checks: readonly VerifyCheck[]): VerifyCheck[] {
   const named = checks.map(({ check, verdict, detail }) => {
-    const own = check.replace(/^replica \d+: /, '');
-    const topic = TOPICS.find((one) => one.checks.test(own));
+    const own = withoutReplica(check);
+    const code = PREFIXES.find((prefix) => own.startsWith(prefix)) ?? own;
+    const topic = TOPICS.find((one) => one.checks.includes(code));
     if (topic === undefined) return { check, verdict, detail: verdict === 'ok' ? abridged(detail) : detail };
-    // These details do not say which part of the topic they are about.
-    const part = /^(?:artifact .*|process .*|executable|argv|plan|build)$/.test(own) ? `${own}: ` : '';
+    const isFurtherProcess = code === CHECKS.process && own !== code;
+    const part = PARTS.has(code) || isFurtherProcess ? `${own}: ` : '';
     return { check: check.replace(own, topic.name), verdict, detail: verdict === 'ok' ? topic.passed : part + detail };
   });
   return [...Map.groupBy(named, ({ check }) => check).values()].flatMap((group) => {

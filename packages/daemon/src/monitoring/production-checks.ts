@@ -2,6 +2,7 @@
 // out needs none of it.
 import type { DoctorCheck } from '@idunn/client';
 import { type Fleet, isStaticBinding } from '@idunn/config';
+import { MARKS } from '@idunn/kernel/messages';
 import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';
 import { isCovered } from '../data/offsite/settings.ts';
 
@@ -72,7 +73,8 @@ export function productionChecks(
     const first = lacking[0]?.target;
     if (first === undefined) return good(check, 'no service lacks one');
     const detail = `none for ${named(lacking.map(({ target }) => target))}: one leak can take all memory`;
-    if (lacking[0]?.compose) return note(check, detail, 'Unless its compose file has limits, set them under Settings.');
+    if (lacking[0]?.compose)
+      return note(check, detail, `Unless its compose file has limits, set them ${MARKS.underSettings}.`);
     const line = 'a line such as memory_bytes = 536_870_912 (512 MiB)';
     return note(check, detail, `Add ${line} to [limits] with idunn edit ${first}.`);
   }

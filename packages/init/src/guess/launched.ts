@@ -77,9 +77,10 @@ export function launched(
       ...built.guesses.filter(({ step }) => step === undefined || usual.some(({ id }) => id === step)),
       ...moved.guesses,
       ...settings.guesses,
-      ...settings.generatedSecrets.map((name) =>
-        declaredFact(`${name} gets a random value once, as a secret`, 'its framework needs a secret key'),
-      ),
+      ...settings.generatedSecrets.map((name) => ({
+        ...declaredFact(`${name} gets a random value once, as a secret`, 'its framework needs a secret key'),
+        variable: name,
+      })),
     ],
     doubts: [...started.doubts, ...(image?.doubts ?? []), ...assets.doubts, ...built.doubts, ...settings.doubts],
   };

@@ -88,7 +88,7 @@ const lyingIn = ({ untracked }: Facts): string | null =>
 /** Warns that a database in the working copy or the repository is not copied into the service's state. */
 export function existingData(facts: Facts, stores: readonly Store[]): readonly Doubt[] {
   const lying = lyingIn(facts) ?? facts.tracked.find((path) => stores.some(({ mount }) => mount === path));
-  return lying === undefined ? [] : [doubtOf(lying, stores)];
+  return lying === undefined ? [] : [{ ...doubtOf(lying, stores), about: { unsettled: lying } }];
 }
 
 function doubtOf(lying: string, stores: readonly Store[]): Doubt {

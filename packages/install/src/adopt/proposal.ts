@@ -63,8 +63,7 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
   // Drop the notes from `init` about these variables and about files to copy manually, because they are resolved here.
   const settled = [...variables, ...base.variables].map((one) => one.name).concat(facts.untracked);
   const stale = new Set(unreached({ ...base, args: [], variables: [] }, [], stores).map(({ what }) => what));
-  const isOpen = ({ what }: { readonly what: string }): boolean =>
-    !stale.has(what) && !settled.some((one) => what.startsWith(`${one} `));
+  const isOpen = (subject: string | undefined): boolean => subject === undefined || !settled.includes(subject);
   const because = `${name} keeps it there`;
   return answered({
     ...base,
@@ -72,12 +71,12 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
     variables,
     open: base.open.filter((one) => !variables.some((variable) => variable.name === one.name)),
     guesses: [
-      ...base.guesses.filter(isOpen),
+      ...base.guesses.filter(({ variable }) => isOpen(variable)),
       ...moved.stores.map(({ id, original }) => declaredFact(`the store ${id} is ${original}`, because)),
       ...variables.map((one) => declaredFact(`${one.name} is ${describe(one)}`, one.why)),
     ],
     doubts: [
-      ...base.doubts.filter(isOpen),
+      ...base.doubts.filter(({ what, about }) => !stale.has(what) && isOpen(about?.unsettled)),
       ...doubtsOfUnit(service),
       ...leftBehind(data, moved.stores).map((path) => ({
         what: `${path} lies beside the database, and would not move`,

@@ -1,3 +1,4 @@
+import { MARKS } from '../messages/index.ts';
 import { entries, systemRetryable, userFinal, userRetryable } from './entry.ts';
 
 export const settingsErrors = entries({
@@ -19,7 +20,7 @@ export const settingsErrors = entries({
   }),
   'previews-not-allowed': userFinal({
     reason: 'The binding allows no previews.',
-    remedy: 'Add `[previews]` with a `domain` to it.',
+    remedy: `${MARKS.addPreviews} with a \`domain\` to it.`,
   }),
   'preview-unknown': userFinal({ reason: 'The branch has no preview.', remedy: 'Run idunn preview list.' }),
   'preview-limit': userFinal({

@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasMark, replayIn, replayNote, subcode, subcodeOf, unknownNameOf, waitFacts } from './index.ts';
+import {
+  commitIn,
+  hasMark,
+  missingVariablesOf,
+  replayIn,
+  replayNote,
+  subcode,
+  subcodeOf,
+  unknownNameOf,
+  waitFacts,
+} from './index.ts';
 
 test('the words of a wait count only if a released daemon has sent it', () => {
   const released = { what: 'the source and its plan', remedy: 'it ends by itself' };
@@ -16,6 +26,21 @@ test('a reworded refusal keeps its meaning, and a released one gets it from its 
   assert.equal(subcodeOf({ ...why, reason: 'there is no POST /v1/batches' }), 'unknown-route');
   assert.equal(unknownNameOf({ ...why, detail: { unknownName: 'shop' } }), 'shop');
   assert.equal(unknownNameOf({ ...why, reason: 'the fleet a has no target shop' }), 'shop');
+});
+
+test('a missing variable is found in the refusal of this version, and of an older member', () => {
+  const faults = [
+    { message: 'other words', missingVariable: 'NEW' },
+    { message: '[environment] of the binding gives no value to OLD' },
+    { message: 'runner.build.environment gives no value to TOKEN' },
+  ];
+  const why = { code: 'not-admitted', reason: '', remedy: '', detail: { faults } };
+  assert.deepEqual(missingVariablesOf(why), ['NEW', 'OLD']);
+});
+
+test('only a marked id in an incident is a commit', () => {
+  assert.equal(commitIn('Build 1234567 failed. Commit abcdef0 is not live.'), 'abcdef0');
+  assert.equal(commitIn('Build 1234567 failed.'), undefined);
 });
 
 test('a stored note gives its facts back', () => {

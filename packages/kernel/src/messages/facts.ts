@@ -1,5 +1,10 @@
 import type { AnyRefusal, Subcode, WaitFacts } from './codes.ts';
-import { releasedSubcode, releasedUnknownName, releasedWaitFacts } from './released-wording.ts';
+import {
+  releasedMissingVariable,
+  releasedSubcode,
+  releasedUnknownName,
+  releasedWaitFacts,
+} from './released-wording.ts';
 
 interface ShownWait {
   readonly what: string;
@@ -17,6 +22,12 @@ export function waitFacts(wait: ShownWait | null): WaitFacts {
 
 export const subcodeOf = (why: AnyRefusal): Subcode | undefined =>
   (Object(why.detail) as { subcode?: Subcode }).subcode ?? releasedSubcode(why);
+
+/** The required variables to which a refused plan's binding gives no value. */
+export function missingVariablesOf({ detail }: AnyRefusal): string[] {
+  const { faults = [] } = Object(detail) as { faults?: { message: string; missingVariable?: string }[] };
+  return faults.flatMap((fault) => fault.missingVariable ?? releasedMissingVariable(fault.message) ?? []);
+}
 
 /** The name that a `target-unknown` refusal did not find. */
 export const unknownNameOf = ({ reason, detail }: AnyRefusal): string | undefined =>

@@ -1,6 +1,7 @@
 export { type Subcode, subcode, type WaitCode, type WaitFacts } from './codes.ts';
-export { subcodeOf, unknownNameOf, waitFacts } from './facts.ts';
+export { missingVariablesOf, subcodeOf, unknownNameOf, waitFacts } from './facts.ts';
 export {
+  commitIn,
   hasMark,
   isCachedStep,
   leavesOutDatabase,
@@ -11,4 +12,6 @@ export {
   replayNote,
   SENTENCES,
   startsWithMark,
+  withoutPrinted,
 } from './released-wording.ts';
+export { CHECKS, checkOfReplica, withoutReplica } from './verify-checks.ts';

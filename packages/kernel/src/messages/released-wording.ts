@@ -85,6 +85,9 @@ const REFUSALS: readonly (readonly [Subcode, string, RegExp])[] = [
 export const releasedSubcode = (why: AnyRefusal): Subcode | undefined =>
   REFUSALS.find(([, code, pattern]) => code === why.code && pattern.test(why.reason))?.[0];
 
+export const releasedMissingVariable = (message: string): string | undefined =>
+  /of the binding gives no value to (\w+)/.exec(message)?.[1];
+
 export const releasedUnknownName = (reason: string): string | undefined =>
   /(?:service|target) (\S+)$/.exec(reason)?.[1];
 
@@ -105,11 +108,15 @@ export const MARKS = {
   willFail: 'will fail',
   writeGap: ': expected gap ',
   // A warning, a remedy or a reason, in a record.
+  addPreviews: 'Add `[previews]`',
+  commit: 'commit ',
   dataChangedLater: 'A later version may have changed the data.',
   goingBack: 'going back to ',
   ifLive: 'If this goes live: ',
   ifMigrationFails: 'If the migration fails,',
   possibleCause: 'A possible cause: ',
+  printed: ' It printed: ',
+  underSettings: 'under Settings',
   undoBlocked: 'Idunn may be unable to undo it',
   // A backup's manifest.
   forPreviews: 'a copy for previews, which the next such copy replaces',
@@ -126,6 +133,8 @@ export const MARKS = {
   // A refusal of the API whose detail is a list.
   wholeBody: 'body',
   // A cause that other reasons quote.
+  lackOfMemory: 'for lack of memory',
+  memoryLimit: 'memory limit',
   noResult: 'without a result',
   noVerdict: 'without a verdict',
   notMounted: 'The overlay for the rehearsal was not mounted',
@@ -142,6 +151,13 @@ export const startsWithMark = (text: string | null | undefined, mark: MarkName):
 
 export const hasMark = (text: string | null | undefined, mark: MarkName): boolean =>
   text?.includes(MARKS[mark]) === true;
+
+/** The first commit that an incident's detail names. */
+export const commitIn = (detail: string): string | undefined =>
+  new RegExp(String.raw`\b${MARKS.commit}([0-9a-f]{7,64})\b`, 'i').exec(detail)?.[1];
+
+/** An incident's detail without the app's last line. */
+export const withoutPrinted = (detail: string): string => detail.replace(new RegExp(`${MARKS.printed}.*$`), '');
 
 /** Whether a line of a build's progress says that a step came from the cache. */
 export const isCachedStep = (text: string): boolean => startsWithMark(text, 'reused') && hasMark(text, 'fromCache');

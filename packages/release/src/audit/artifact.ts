@@ -2,6 +2,7 @@ import { lstat, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ArtifactFile, SealedArtifact } from '@idunn/config';
 import { sealedArtifact } from '@idunn/config/model/artifact';
+import { CHECKS } from '@idunn/kernel/messages';
 import { atOnce } from '../adapters/at-once.ts';
 import { absentAsNull, digestFile } from '../adapters/files.ts';
 import { walk } from '../adapters/walk.ts';
@@ -16,7 +17,7 @@ const SHOWN = 5;
 /** Recomputes the digest of every file of an installed artifact, and looks for files that were not sealed. */
 export async function auditArtifact(directory: string, artifact: SealedArtifact): Promise<AuditCheck> {
   const { id, kind, files, digest } = artifact;
-  const check = `artifact ${id}`;
+  const check = `${CHECKS.artifact} ${id}`;
   if (sealedArtifact(id, kind, files).digest !== digest) {
     return differs(check, `its list of files does not hash to ${digest}`);
   }

@@ -4,6 +4,7 @@ import type { AnyPlan, LaunchProgram, SealedRelease } from '@idunn/config';
 import { plannedPrograms } from '@idunn/config/model/plan';
 import { planDigest } from '@idunn/config/plan/compile';
 import type { Digest } from '@idunn/kernel';
+import { CHECKS } from '@idunn/kernel/messages';
 import { digestFile } from '../adapters/files.ts';
 import { documentsOf, RECORD, withAllFiles } from '../adapters/release-record.ts';
 import { verifyAuthorization } from '../authorization/frozen.ts';
@@ -20,7 +21,7 @@ import type { AuditRequest } from './request.ts';
  */
 export async function auditRelease(request: AuditRequest): Promise<readonly AuditCheck[]> {
   const { directory, release, plan } = request;
-  const name = 'completion record';
+  const name = CHECKS.completionRecord;
   let text: string;
   try {
     text = await readFile(join(directory, RECORD), 'utf8');
@@ -51,11 +52,18 @@ function auditSeal(record: SealedRelease, plan: AnyPlan): AuditCheck[] {
       ? good(check, `${computed}, recomputed from ${of}`)
       : differs(check, `recorded as ${recorded}, and ${of} comes to ${computed}`);
   return [
-    same('plan', record.plan, planDigest(plan), 'the plan on record'),
-    same('build', record.build, buildDigest(plan, record.artifacts), 'source, recipe, inputs, steps and artifacts'),
-    same('launch contract', record.launchDigest, launchDigest(plan), 'the plan on record'),
+    same(CHECKS.plan, record.plan, planDigest(plan), 'the plan on record'),
+    same(
+      CHECKS.build,
+      record.build,
+      buildDigest(plan, record.artifacts),
+      'source, recipe, inputs, steps and artifacts',
+    ),
+    same(CHECKS.launchContract, record.launchDigest, launchDigest(plan), 'the plan on record'),
     ...auditAuthorization(plan),
-    ...(plan.package ? [same('package', record.build, plan.package.build, `the package ${plan.package.digest}`)] : []),
+    ...(plan.package
+      ? [same(CHECKS.package, record.build, plan.package.build, `the package ${plan.package.digest}`)]
+      : []),
     ...(plan.prebuilt?.artifacts ?? []).map(({ id, sha256, broughtBy }) =>
       good(
         `prebuilt ${id}`,
@@ -80,7 +88,7 @@ function auditAuthorization(plan: AnyPlan): AuditCheck[] {
 
 /** Checks that the directory contains only what sealing put there. */
 async function auditDirectory(directory: string, record: SealedRelease): Promise<AuditCheck> {
-  const check = 'release directory';
+  const check = CHECKS.releaseDirectory;
   const known = new Set([...documentsOf(record), ...record.artifacts.map(({ id }) => id)]);
   try {
     const foreign = (await readdir(directory)).filter((name) => !known.has(name));
@@ -98,7 +106,7 @@ async function auditDirectory(directory: string, record: SealedRelease): Promise
  */
 async function auditInterpreter(program: LaunchProgram): Promise<AuditCheck[]> {
   if (program.kind !== 'interpreter' || program.origin !== 'host') return [];
-  const check = 'interpreter';
+  const check = CHECKS.interpreter;
   try {
     const digest = await digestFile(await realpath(program.path));
     return [

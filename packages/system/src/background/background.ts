@@ -1,6 +1,6 @@
 import { type Clock, type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork, sampleCpu } from '@idunn/kernel/helper';
-import { MARKS } from '@idunn/kernel/messages';
+import { hasMark, MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import { oomKills } from '../memory.ts';
 import { reportWaiting } from './report-waiting.ts';
@@ -96,7 +96,8 @@ function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
 
 /** The kernel was faster than the watch. A step that met its own limit says so already. */
 function withKill(why: Refusal, otherwise: string): Refusal {
-  if (why.reason.includes('memory') || !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;
+  const isExplained = hasMark(why.reason, 'memoryLimit') || hasMark(why.reason, 'lackOfMemory');
+  if (isExplained || !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;
   const reason = `${why.reason} Memory ran out meanwhile, and the kernel killed a process.`;
   return { ...why, reason, remedy: MORE_MEMORY + otherwise };
 }

@@ -3,9 +3,7 @@ export const onPage = (remedy: string): string =>
   remedy
     .replace(/^Give the command: .* -- /, 'Fill in “Start command”, for example ')
     .replace(/^Run init once for each: idunn init --repository/, 'Name one in “Directory”, such as')
-    .replace(/^Use --tcp for another protocol, or --health \/PATH for/, 'Fill in “Health path” with')
     .replace('with --health /PATH', 'in “Health path”')
-    .replace('its state with --state.', 'its database in “Data to keep”.')
     .replace(/--state \S+(?: or --state \S+)?(?<![.,])/g, '“Data to keep”')
     .replace(': idunn init -- ', ' in “Start command”: ')
     .replace(': idunn init --overwrite -- COMMAND', ' in “Start command”.')

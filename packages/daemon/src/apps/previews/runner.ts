@@ -1,5 +1,6 @@
 // Brings each preview to what its record asks for.
 import { messageOf, type Outcome, refusal, refused, Turns } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { addressOf, previewUrl } from './address.ts';
 import { isOvertaken, nextStep, type PreviewStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
@@ -23,7 +24,7 @@ export async function productionOf({ context }: PreviewDeps, service: string): P
   if (!reading.ok) return reading;
   const app = reading.value.fleet.bindings.get(service);
   if (app?.binding.previews !== undefined) return { ok: true, value: { app, settings: app.binding.previews } };
-  const remedy = `Turn them on under Settings, or run idunn edit ${service} and add [previews] with a domain.`;
+  const remedy = `Turn them on ${MARKS.underSettings}, or run idunn edit ${service} and add [previews] with a domain.`;
   return refused(refusal('previews-not-allowed', `The binding of ${service} allows no previews.`, { remedy }));
 }
 

@@ -4,6 +4,7 @@ import { outputIn } from '@idunn/client/words';
 import { type BindingDocument, isFromGit } from '@idunn/config';
 import { missingVariablesIn } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ApiParts } from '../../access/api/deps.ts';
 import type { ApiReply } from '../../access/api/serve.ts';
 import { readAddition } from '../../apps/new-service/addition.ts';
@@ -41,7 +42,9 @@ export async function readCorrectable(deps: FirstDeps, target: string): Promise<
   const { bound, stage } = read.value;
   if (stage === 'deploying') return refused(refusal('deployment-under-way', `${target} is being deployed.`));
   if (stage !== 'deployed') return ok(bound);
-  return refused(refusal('request-invalid', `${target} has been live.`, { remedy: 'Change it under Settings.' }));
+  return refused(
+    refusal('request-invalid', `${target} has been live.`, { remedy: `Change it ${MARKS.underSettings}.` }),
+  );
 }
 
 export async function readProgress(deps: FirstDeps, target: string): Promise<Outcome<Progress>> {

@@ -1,6 +1,7 @@
 import type { TargetView } from '@idunn/authority';
 import type { ReleaseFindings } from '@idunn/host';
 import { PAYLOAD_TYPE, verificationKey, verifyEnvelope } from '@idunn/kernel';
+import { CHECKS } from '@idunn/kernel/messages';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -16,7 +17,7 @@ export function authorityChecks({ body, plan }: Dossier, view: TargetView, reach
     ...view.incarnations
       .filter(({ role }) => role === 'admitted')
       .map(({ disagreements, present, ready }): AuditCheck => {
-        const check = 'three truths';
+        const check = CHECKS.threeTruths;
         const [first] = disagreements;
         if (first !== undefined) return { check, verdict: 'differs', detail: `${first.code}: ${first.detail}` };
         if (present === null || ready === null) {
@@ -36,7 +37,7 @@ export function authorityChecks({ body, plan }: Dossier, view: TargetView, reach
 type Body = NonNullable<Dossier['body']>;
 
 function leaseCheck({ document, epoch }: Body, lease: TargetView['lease']): AuditCheck {
-  const check = 'write lease';
+  const check = CHECKS.writeLease;
   if (lease === null) return { check, verdict: 'unknown', detail: 'the lease row could not be read' };
   const named = lease.state === 'held' && lease.activation === document.activation && lease.epoch === epoch;
   const found = `lease ${lease.epoch}, ${lease.state === 'held' ? `held by ${lease.activation}` : lease.state}`;
@@ -62,7 +63,7 @@ function routeCheck({ incarnation, document }: Body, route: TargetView['route'],
 /** Checks the observer's signed Ready receipt on which the process was admitted (I4). */
 export function readyCheck({ body, ready }: Dossier, observerPublicKey: string | null): AuditCheck[] {
   if (body === null) return [];
-  const check = 'ready receipt';
+  const check = CHECKS.readyReceipt;
   if (ready === null) return [{ check, verdict: 'unknown', detail: 'no receipt is on record' }];
   if (ready.envelope === null) {
     return [{ check, verdict: 'unknown', detail: `only its digest is on record: ${ready.receipt}` }];

@@ -1,5 +1,6 @@
 import { companionLaunch } from '@idunn/config';
 import type { ReleaseFindings } from '@idunn/host';
+import { CHECKS } from '@idunn/kernel/messages';
 import { type AuditCheck, sealedProgram } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
@@ -9,7 +10,7 @@ export function companionChecks(
   running: ReleaseFindings['companions'],
 ): AuditCheck[] {
   return (plan.launch.companions ?? []).map((companion): AuditCheck => {
-    const check = `process ${companion.name}`;
+    const check = `${CHECKS.process} ${companion.name}`;
     const process = running.find(({ name }) => name === companion.name);
     const observed = process?.observed;
     if (observed?.kind === 'unknown') return { check, verdict: 'unknown', detail: observed.because };

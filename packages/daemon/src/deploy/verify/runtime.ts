@@ -1,4 +1,5 @@
 import type { Evidence } from '@idunn/kernel';
+import { CHECKS } from '@idunn/kernel/messages';
 import { describeRuntime, type ObservedRuntime } from '@idunn/readiness';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
@@ -13,7 +14,7 @@ export function runtimeChecks(
   entryPlace: FilePlace,
 ): AuditCheck[] {
   if (body === null) return [];
-  const check = 'process';
+  const check = CHECKS.process;
   if (observed.kind === 'unknown') return [{ check, verdict: 'unknown', detail: observed.because }];
   const admitted = describeRuntime(body.handle.identity);
   if (observed.kind === 'absent') {
@@ -25,10 +26,10 @@ export function runtimeChecks(
   }
   return [
     { check, verdict: 'ok', detail: `${describeRuntime(identity)}, the one that went live` },
-    same('executable', executable, release.executableDigest, 'was deployed'),
+    same(CHECKS.executable, executable, release.executableDigest, 'was deployed'),
     body.handle.argv === undefined
-      ? { check: 'argv', verdict: 'unknown', detail: 'how it was launched is not on record' }
-      : same('argv', argv, body.handle.argv, 'is how it was launched'),
+      ? { check: CHECKS.argv, verdict: 'unknown', detail: 'how it was launched is not on record' }
+      : same(CHECKS.argv, argv, body.handle.argv, 'is how it was launched'),
     ...entryChecks(release.entry, entry, entryPlace),
   ];
 }
@@ -39,7 +40,7 @@ function entryChecks(
   place: FilePlace,
 ): AuditCheck[] {
   if (sealed === null) return [];
-  const check = 'entry';
+  const check = CHECKS.entry;
   const name = sealed.path === '' ? sealed.artifact : `${sealed.artifact}/${sealed.path}`;
   if (entry === null) return [{ check, verdict: 'differs', detail: `it was started without ${name}` }];
   if (entry.digest !== sealed.digest) return [same(check, entry.digest, sealed.digest, `was deployed as ${name}`)];

@@ -1,6 +1,7 @@
 import { type EngineApi, replicaIn, type StaticView, servedSite, type TargetView } from '@idunn/authority';
 import type { Verify } from '@idunn/client';
 import { keyIdOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { CHECKS, checkOfReplica } from '@idunn/kernel/messages';
 import type { AuditCheck } from '@idunn/release';
 import { furtherRecords } from '../../apps/replicas.ts';
 import type { Drivers } from '../../core/drivers.ts';
@@ -78,7 +79,7 @@ async function verify(
     const further = await admittedDossier(parts.store, name);
     const replica = viewOfReplica(view, replicaIn(name));
     const found = further === null ? [] : await hostChecks(parts, further, replica, signal, { skipsFiles: true });
-    checks.push(...found.map((one) => ({ ...one, check: `replica ${replicaIn(name)}: ${one.check}` })));
+    checks.push(...found.map((one) => ({ ...one, check: checkOfReplica(replicaIn(name), one.check) })));
   }
   return ok({
     schema: 'idunn.verify/v1',
@@ -123,7 +124,7 @@ function machineCheck({ machines }: VerifierParts, { plan, record }: Dossier): A
   if (entry === null) return [];
   const keyId = keyIdOf(Buffer.from(entry.publicKey ?? '', 'base64'));
   const { sealedBy } = record.release;
-  const check = 'machine';
+  const check = CHECKS.machine;
   return [
     sealedBy === keyId
       ? { check, verdict: 'ok', detail: `sealed and read by ${plan.machine}, which joined with ${keyId}` }
@@ -166,7 +167,7 @@ function verdictOf(checks: readonly AuditCheck[]): AuditCheck['verdict'] {
 /** Expected, the seal and the admission must name the same release. */
 function incarnationCheck({ record, body }: Dossier): AuditCheck {
   const { expected, release } = record;
-  const check = 'incarnation';
+  const check = CHECKS.incarnation;
   const wrong = [
     ...(expected.release === release.release ? [] : [`the record is about ${expected.release}`]),
     ...(body?.release === release.release ? [] : [`what is live is ${body?.release}`]),

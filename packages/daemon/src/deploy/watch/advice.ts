@@ -3,6 +3,7 @@
 import { rollingBack, rollingBackWithData } from '@idunn/authority';
 import { codeVersionOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { takingVariables } from '../../apps/variables/rolled-back.ts';
 import { backupBefore, breakOf, mayBeMigrated, type OldVersionTrial, type WayBack } from './obstacles.ts';
 import type { Advice, NamedVersion, ServedVersion, Watch } from './record.ts';
@@ -17,7 +18,7 @@ const NEEDS_BUILD: ReadonlySet<string> = new Set([
 
 /** Names a version so that it differs from the watched one. */
 export function versionText({ shown, versions }: Watch, { release, revision }: NamedVersion): string {
-  const commit = `commit ${revision.slice(0, 12)}`;
+  const commit = `${MARKS.commit}${revision.slice(0, 12)}`;
   if (revision !== shown.revision) return commit;
   const since = versions.slice(0, versions.findLastIndex((one) => one.release === release) + 1);
   const hasOtherImages = new Set(since.map(({ imagesMark }) => imagesMark)).size > 1;

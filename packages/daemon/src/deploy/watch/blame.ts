@@ -1,5 +1,7 @@
 // Decides whether a confirmed rise in errors is the watched version's fault, and withdraws the blame if it proves
 // wrong.
+
+import { MARKS } from '@idunn/kernel/messages';
 import { adviceFor, adviceWithData, readAndFix, versionText } from './advice.ts';
 import type { Rise } from './comparison.ts';
 import { backupBefore, dataChangeOf, needsTrial, PASSED, whyNoRollback } from './obstacles.ts';
@@ -61,7 +63,7 @@ export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Wa
   const { lastGood, data, backup } = blame;
   const blamed = { ...watch, shown: { ...watch.shown, revision: blame.revision } };
   const alike = `the old version, ${versionText(blamed, lastGood)}, fails alike after the rollback`;
-  const commit = `commit ${blame.revision.slice(0, 12)}`;
+  const commit = `${MARKS.commit}${blame.revision.slice(0, 12)}`;
   if (data === 'migrated') {
     const because = `${alike}. The cause may be a migration, which a rollback leaves in the data`;
     return { ...inState(watch, 'errors', because), advice: adviceWithData(blamed, lastGood, backup) };

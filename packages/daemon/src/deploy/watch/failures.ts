@@ -1,6 +1,7 @@
 import { type EngineApi, type EngineEvent, recordsOf } from '@idunn/authority';
 import { errorLineOf, withoutOutput } from '@idunn/client/words';
 import { type RecordStore, type Timers, Turns } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { TAGS_ACTOR } from '../followed-tags/record.ts';
 import { FAILURE_KIND, type FailureRecord, keyIn } from './record.ts';
 
@@ -73,10 +74,10 @@ export class UnseenFailures {
       // The watch reports its own rollback.
       if (tx === null || !['deploy', 'rollback'].includes(tx.kind) || tx.actor === 'watch') return;
       const revision = await this.#deps.triedCommit?.(transaction);
-      const commit = revision === undefined ? '' : ` of commit ${revision.slice(0, 12)}`;
+      const commit = revision === undefined ? '' : ` of ${MARKS.commit}${revision.slice(0, 12)}`;
       const reason = withoutOutput(refusal?.reason ?? outcome).slice(0, REASON_CHARACTERS);
       const last = refusal && errorLineOf(refusal)?.slice(0, REASON_CHARACTERS);
-      const printed = last ? ` It printed: ${last}` : '';
+      const printed = last ? MARKS.printed + last : '';
       const what = tx.actor === TAGS_ACTOR ? `update to ${tx.reason}` : `deployment${commit} by ${tx.actor}`;
       const detail = `The ${what} failed (${transaction}): ${reason}${printed}`;
       // During the grace the incident of an earlier failure closes, so this failure gets its own notice.

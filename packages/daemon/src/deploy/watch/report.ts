@@ -1,6 +1,7 @@
 // What a watch tells the status, the incidents and polling.
 import type { IncidentCode } from '@idunn/authority';
 import type { DeploymentWatch } from '@idunn/client';
+import { MARKS } from '@idunn/kernel/messages';
 import type { PollRetry } from '../polling/poll-once.ts';
 import type { Watch } from './record.ts';
 
@@ -20,7 +21,9 @@ export function statusOf({ shown, blame, advice }: Watch): DeploymentWatch {
 
 export function causeOf({ shown }: Watch): readonly [IncidentCode, string] | null {
   const code = INCIDENTS[shown.state];
-  return code ? [code, `After the deployment of commit ${shown.revision.slice(0, 12)}, ${shown.because}`] : null;
+  return code
+    ? [code, `After the deployment of ${MARKS.commit}${shown.revision.slice(0, 12)}, ${shown.because}`]
+    : null;
 }
 
 /**

@@ -3,6 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 import type { IncidentEvent } from '@idunn/authority';
 import { incidentTitle, remedyFor, withoutIds } from '@idunn/client/words';
 import type { Refusal } from '@idunn/kernel';
+import { commitIn, withoutPrinted } from '@idunn/kernel/messages';
 import { incidentPlace, type NoticeLink, type PagePlace, serviceOfTarget, tabPlace } from './page-link.ts';
 
 /**
@@ -76,10 +77,11 @@ export function incidentMessage(notice: IncidentNotice, subjectOf: SubjectOf): M
   const ending = isReplaced || code === 'writes-lost' ? 'Closed' : 'Resolved';
   const afterwards = isReplaced ? 'Check the live version with idunn status SERVICE.' : 'Nothing.';
   // An incident about a deployment names a commit that is not live.
-  const named = detail.match(/(?<=\bcommit )[0-9a-f]{7,64}\b/i)?.find((id) => !commit?.startsWith(id));
+  const mentioned = commitIn(detail);
+  const named = mentioned !== undefined && commit?.startsWith(mentioned) ? undefined : mentioned;
   // An error from the log may have another cause than the incident, so the notice says where it is from.
   const own = error === undefined ? [] : [transaction === undefined ? `Last error in its log: ${error}` : error];
-  const account = withoutIds(error === undefined ? detail : detail.replace(/ It printed: .*$/, ''));
+  const account = withoutIds(error === undefined ? detail : withoutPrinted(detail));
   return {
     title: isOpen ? title : `${ending}: ${title}`,
     detail: isOpen ? [...own, account].join('\n') : `It was: ${account}`,

@@ -2,6 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
 import type { BubblewrapGrant, StepLimits } from '@idunn/config';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { covers, groupsOf, installationsOf, placeProgram, type Shown, systemView } from '@idunn/system';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
 import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
@@ -161,7 +162,7 @@ async function clear(
   const began = await status.began;
   const note =
     memoryKills > 0
-      ? `Its memory limit of ${grant.limits.memoryBytes} bytes was reached.`
+      ? `Its ${MARKS.memoryLimit} of ${grant.limits.memoryBytes} bytes was reached.`
       : (egress?.refused() ?? null);
   return {
     contacted: egress?.contacted() ?? [],

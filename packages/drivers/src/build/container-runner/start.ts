@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { ContainerGrant } from '@idunn/config';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ContainerEngine } from '../../runtime/containers/index.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import type { StartedStep } from '../runner/confinement.ts';
@@ -50,7 +51,9 @@ export async function startStep(
       const removed = await remove();
       // Podman does not always say that memory was the cause.
       const isShort = code.ok && code.value === KILLED && limits.memoryBytes !== null;
-      const memory = isShort ? `It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.` : null;
+      const memory = isShort
+        ? `It was killed, probably at its ${MARKS.memoryLimit} of ${limits.memoryBytes} bytes.`
+        : null;
       const answer = removed.ok ? code : removed;
       return {
         contacted: egress?.contacted() ?? [],

@@ -2,6 +2,7 @@ import { PassThrough } from 'node:stream';
 import type { DockerfileGrant } from '@idunn/config';
 import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
+import { MARKS } from '@idunn/kernel/messages';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
@@ -135,7 +136,7 @@ function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barre
   return [
     `${failure.replace(/\.$/, '')}.`,
     ...(barred === null ? [] : [barred]),
-    ...(isKilled ? [`It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.`] : []),
+    ...(isKilled ? [`It was killed, probably at its ${MARKS.memoryLimit} of ${limits.memoryBytes} bytes.`] : []),
     ...(isOffline && !isKilled ? [`The build has no network. If it needs one, ${GRANT_NETWORK}.`] : []),
     ...(beyond === null
       ? []

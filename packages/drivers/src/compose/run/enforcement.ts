@@ -2,6 +2,7 @@
 
 import type { ProjectContract, ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ProjectOrder } from '@idunn/release';
 import { z } from 'zod';
 import type { ComposeModel, ModelService } from '../model.ts';
@@ -54,7 +55,7 @@ export function withEnforcement(
   if (unmet.length > 0) {
     const remedy = isPreview
       ? 'Run idunn edit, and remove that limit from [previews] and [compose.limits].'
-      : 'Leave that limit empty under Settings, or remove it with idunn edit.';
+      : `Leave that limit empty ${MARKS.underSettings}, or remove it with idunn edit.`;
     return refused(notEnforceable(unmet, remedy));
   }
   if (isPreview) return ok({ ...outline, contract: { ...outline.contract, unenforcedLimits: unenforced } });

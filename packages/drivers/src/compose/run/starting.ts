@@ -1,6 +1,7 @@
 // What one start knows about its containers, and what it does about each.
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { type ProjectContainer, passesHealthCheck, send } from './engine-api.ts';
@@ -25,7 +26,7 @@ export interface ServiceStartContext extends Pick<StartupExit, 'others' | 'wasSt
 }
 
 export function describeExit({ exitCode, wasOutOfMemory }: ProjectContainer): string {
-  if (wasOutOfMemory) return 'was killed for lack of memory';
+  if (wasOutOfMemory) return `was killed ${MARKS.lackOfMemory}`;
   const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
   return `exited with code ${exitCode}${signal === undefined ? '' : ` (${signal})`}`;
 }

@@ -1,4 +1,5 @@
 import type { BackupAnswer, Backups, PossibleLoss } from '@idunn/client';
+import { MARKS } from '@idunn/client/words';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { useAnswer } from '../../api.ts';
@@ -66,7 +67,7 @@ function BackupFacts(props: TabProps) {
   const setUp = mayOperate(useSession()) ? (
     <Link href={serviceLink(target, { tab: 'settings' })}>Set up off-site backups</Link>
   ) : (
-    'An admin sets up off-site backups under Settings.'
+    `An admin sets up off-site backups ${MARKS.underSettings}.`
   );
   const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} advice={lacksBucket && setUp} /> };
   // An app's data may all be in its parts, and a silent machine lists no backups.

@@ -75,7 +75,9 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
       <div className="row">
         <RemedyButtons remedy={commands.join('; ')} target={target} />
         {commands.includes(`idunn logs ${subject}`) && <Link href={`/services/${subject}?tab=log`}>Read the log</Link>}
-        {/idunn doctor|region/.test(remedy) && <Link href="/machines">Check the machines</Link>}
+        {(commands.includes('idunn doctor') || code === 'region-trouble') && (
+          <Link href="/machines">Check the machines</Link>
+        )}
       </div>
     </article>
   );

@@ -1,4 +1,5 @@
 import type { Answer, VariableList } from '@idunn/client';
+import { missingVariablesOf } from '@idunn/client/words';
 
 export interface VariableRow {
   readonly name: string;
@@ -15,11 +16,8 @@ export function rowsOf(
   plan: Answer<unknown> | null,
 ): readonly VariableRow[] {
   const rows = new Map<string, VariableRow>();
-  const detail = plan?.ok === false ? plan.refusal.detail : null;
-  const { faults = [] } = Object(detail) as { faults?: { missingVariable?: string }[] };
-  for (const { missingVariable: name } of faults) {
-    if (name !== undefined) rows.set(name, { name, kind: 'new', state: 'missing' });
-  }
+  const unset = plan?.ok === false ? missingVariablesOf(plan.refusal) : [];
+  for (const name of unset) rows.set(name, { name, kind: 'new', state: 'missing' });
   const others = new Set(secrets);
   for (const { name, setting, state, locked } of variables) {
     // Idunn adds PATH for the languages that it installs.
