@@ -57,6 +57,7 @@ export class BackupScheduler {
     this.#loop = new RoundLoop(deps.timers, () => this.#startDueWork());
   }
 
+  /** Applies changed bindings and starts due backups. Never waits, so a hung disk still opens an incident. */
   look(): void {
     void this.#loop.run();
   }
