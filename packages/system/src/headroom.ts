@@ -4,9 +4,9 @@ import { type AvailableMemory, availableMemory } from './memory.ts';
 export interface DiskUsage {
   readonly directory: string;
   readonly freeBytes: number;
-  /** Used and free, without the blocks that only root may take. `df` counts so too. */
+  /** The used plus the free bytes, without the blocks that are reserved for root, as `df` counts. */
   readonly totalBytes: number;
-  /** From 0 to 1. */
+  /** The share of inodes that are free, from 0 to 1. */
   readonly freeInodes: number;
 }
 

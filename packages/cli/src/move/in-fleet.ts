@@ -1,3 +1,5 @@
+// `idunn move` between the daemon's machine and its agents: shows the plan, asks, and follows the move.
+
 import { type Answer, answered, type DeepReadonly, type ServiceMove, type ServiceMoveRequest } from '@idunn/client';
 import { pause } from '@idunn/kernel';
 import { type Context, refuse } from '../context.ts';

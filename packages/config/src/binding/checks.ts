@@ -1,3 +1,5 @@
+// Checks the rules between the fields of one binding, which its schema cannot express.
+
 import { cellFaults, refusedCell } from '../combinations/cells.ts';
 import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../document/document.ts';

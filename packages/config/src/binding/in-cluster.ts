@@ -3,7 +3,10 @@ import { OWN_NODE } from '../model/graph.ts';
 import type { BindingDocument } from './parse.ts';
 import type { Binding } from './schema.ts';
 
-/** A Service counts no open requests, so the whole drain is waited, and the old pods take up room until then. */
+/**
+ * The default drain in a cluster is short. Kubernetes counts no open requests, so Idunn always waits the whole time,
+ * and the old pods take up room until then.
+ */
 const DRAIN_MS = 5_000;
 /** The ingress ends TLS, so the Service speaks plain HTTP. Traefik would speak TLS to a Service on port 443. */
 const PORT_BEHIND_TLS = 80;

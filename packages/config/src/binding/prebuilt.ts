@@ -24,7 +24,10 @@ export const prebuiltTable = z
 
 export type PrebuiltTable = z.infer<typeof prebuiltTable>;
 
-/** I11. `null` means an upload. URLs are compared as they will be requested, with dot segments resolved. */
+/**
+ * Whether the binding allows an artifact from this URL, or with `null` an upload (I11). URLs are compared as they will
+ * be requested, with dot segments resolved.
+ */
 export function admitsPrebuilt(table: PrebuiltTable | undefined, url: string | null): boolean {
   if (table === undefined || url === null) return table?.upload === true;
   const asked = plainUrl(url);

@@ -8,7 +8,7 @@ import { launchWordOrSecret } from './secrets.ts';
 
 const command = z.array(word).min(1).max(1_024);
 const statement = z.strictObject({ what: z.string().min(1).max(1_024), statement: z.string().min(1).max(65_536) });
-/** A preview's name goes in front, and may have 63 characters. */
+/** The previews' domain must leave room for a preview's name in front, which may have 63 characters. */
 const domain = z.string().max(180).refine(isHostName, 'a host name in lower case, without "*." in front');
 const repository = z
   .string()

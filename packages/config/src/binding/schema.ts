@@ -1,3 +1,5 @@
+// The schema of a binding: the operator's file that says where a service comes from, and what it may use.
+
 import { TOOL_NAMES } from '@idunn/kernel';
 import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';
@@ -112,7 +114,7 @@ const state = z.strictObject({
         .optional(),
     })
     .optional(),
-  /** The same for a MySQL store. */
+  /** The server of the recipe's MySQL store. The secret holds Idunn's own URL. */
   mysql: z.strictObject({ secret: secretName }).optional(),
   own_database: z.boolean().optional(),
   overlap: z.boolean().optional(),

@@ -7,9 +7,11 @@ import type { Sections } from '../document/sections.ts';
 import { SERVER_PROGRAMS } from '../servers/programs.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
-/** Recovery after a crash, and a checkpoint before a stop, take long on a small machine. */
+/**
+ * A server's deadlines are long, because crash recovery and the checkpoint before a stop are slow on a small machine.
+ */
 const DEADLINES = { warming_ms: 300_000, ready_ms: 300_000, relinquish_ms: 60_000, stop_ms: 60_000 };
-/** A pool never closes its connections, so a drain would only delay the stop. */
+/** A server's drain is short. Connection pools never close their connections, so waiting would only delay the stop. */
 const ROLLOUT = { strategy: 'stop-then-start', reason: 'a server has its files to itself', drain_ms: 1_000 } as const;
 
 /** A server needs a place for its data, an address on loopback and a password. */
@@ -32,7 +34,7 @@ export function checkServer(document: Document, binding: Sections<BindingShape>)
   );
 }
 
-/** The binding with what `source.server` implies. Where the file has a setting, that stays. */
+/** Adds the defaults that `source.server` implies to a binding. A setting that the file states stays as it is. */
 export function withServerGrants(binding: Binding, { value }: Document): Binding {
   const { kind } = parseServer(binding.source.server) ?? {};
   if (kind === undefined || binding.route === undefined) return binding;
@@ -46,11 +48,11 @@ export function withServerGrants(binding: Binding, { value }: Document): Binding
       ? { interpreter: { [program]: { origin: 'host', path: packaged.path } } }
       : { tools: TOOL_NAMES.filter((name) => name === kind) }),
     environment: { SERVER_OPTIONS: '', ...binding.environment, ...own, ...variables },
-    // It ends with its start script, so its end is proven without a control group too.
+    // The server ends with its start script, so its end is proven without a control group too.
     workload: { ...binding.workload, single_process: true },
     deadlines: { ...binding.deadlines, ...DEADLINES, ...written('deadlines') },
     rollout: { ...ROLLOUT, ...written('rollout') },
-    // 0 is no limit. A pool finds a connection cut only by a query that fails.
+    // Turn the idle timeout off, because a connection pool notices a closed connection only when a query fails.
     route: 'idle_ms' in written('route') ? binding.route : { ...binding.route, idle_ms: 0 },
   };
 }

@@ -1,9 +1,9 @@
 export type RuntimeCapability =
-  /** It gives a program a user of its own, if the binding names none. */
+  /** The runtime gives a program a user of its own, if the binding names none. */
   | 'allocates-users'
-  /** It runs migrations itself, confined and never as root. So they need no sandbox of Idunn's. */
+  /** The runtime runs migrations itself, confined and never as root. So they need no sandbox of Idunn's. */
   | 'confines-tasks'
-  /** It gives a program a mount namespace, so writable paths need no bubblewrap. */
+  /** The runtime gives a program a mount namespace, so writable paths need no bubblewrap. */
   | 'mounts'
   | 'runs-images';
 

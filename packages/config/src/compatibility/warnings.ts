@@ -22,7 +22,10 @@ export const inputWarnings = (binding: Binding, plan: AnyPlan | null): readonly 
   ...compressionWarnings(binding),
 ];
 
-/** `init` writes the key, and a script that then changes the route's driver or protocol must keep working. */
+/**
+ * Warns if `route.compress` has no effect. This is not an error, because `init` writes the key, and a script that then
+ * changes the route's driver or protocol must keep working.
+ */
 function compressionWarnings(binding: Binding): readonly string[] {
   const { route } = binding;
   if (route?.compress !== true) return [];

@@ -24,7 +24,9 @@ export interface ConfigFault extends ConfigLocation {
   readonly remedy?: string;
 }
 
-/** Whoever has the hash of a route's password can try passwords at home, without the router's limit. */
+/**
+ * Masks the hash of a route's password. With the hash, anybody could guess offline, without the router's rate limit.
+ */
 export const withoutPasswordHash = (text: string): string => text.replaceAll(/(scrypt:[\da-f]{32}:)([\da-f]+)/g, hide);
 
 const hide = (_: string, before: string, secret: string): string => before + '*'.repeat(secret.length);

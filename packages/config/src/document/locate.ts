@@ -6,7 +6,10 @@ interface Position {
   readonly column: number;
 }
 
-/** Stored as a tree, because full paths would repeat each prefix for every key under it. */
+/**
+ * The positions of a file's values. They are stored as a tree, because full paths would repeat each prefix for every
+ * key under it.
+ */
 interface Known {
   position: Position | null;
   readonly below: Map<string | number, Known>;

@@ -6,7 +6,7 @@ import { isRepository, REPOSITORY_FORM } from '../names/reference.ts';
 
 /** How the daemon reaches one Kubernetes cluster. */
 export interface ClusterSettings {
-  /** An absolute path. */
+  /** The absolute path of the kubeconfig file. */
   readonly kubeconfig: string;
   /** Defaults to the kubeconfig's current context. */
   readonly context?: string;

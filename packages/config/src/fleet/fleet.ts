@@ -1,3 +1,5 @@
+// Builds the fleet from fleet.toml and the bindings, and finds the conflicts between those files.
+
 import { resolve } from 'node:path';
 import { isClusterBinding, machineOfFiles, placedIn } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -77,7 +79,7 @@ export interface Fleet {
   readonly clusters?: ReadonlyMap<string, ClusterSettings>;
   /** Set when planning for a remote machine. `root` and `directories` do not exist on that machine. */
   readonly isElsewhere?: true;
-  /** By target. */
+  /** The valid bindings, by target. */
   readonly bindings: ReadonlyMap<string, BindingDocument>;
 }
 
@@ -162,7 +164,9 @@ export function fleetWith(fleet: Fleet, edited: readonly BindingDocument[]): { f
   return { fleet: { ...fleet, parts: partsByApp(byTarget), bindings: withServerLogins(byTarget) }, faults };
 }
 
-/** Parts have no parts. One whose app has no valid binding is an ordinary service, which outlives that app. */
+/**
+ * Groups the parts by their app. A part cannot have parts. If its app has no valid binding, it is an ordinary service.
+ */
 function partsByApp(bound: ReadonlyMap<string, BindingDocument>): ReadonlyMap<string, readonly Binding[]> {
   const isApp = (name = ''): boolean => bound.has(name) && bound.get(name)?.binding.part_of === undefined;
   const parts = [...bound.values()].map(({ binding }) => binding).filter(({ part_of: app }) => isApp(app));
@@ -230,7 +234,7 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
   return { byTarget, faults };
 }
 
-/** The TLS handshake decides whether a connection uses HTTP/2, before any path is known. */
+/** Routes that share a name must agree on HTTP/2, because the TLS handshake decides that before any path is known. */
 function checkSharedNames(
   { binding, document }: BindingDocument,
   others: Iterable<BindingDocument>,

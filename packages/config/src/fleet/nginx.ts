@@ -14,7 +14,7 @@ export const nginxTable = z.strictObject({
   /** Directories whose `*.conf` files the main file includes, in the `http` and `stream` blocks. */
   http: path.default('/etc/nginx/conf.d'),
   stream: path.default('/etc/nginx/stream.d'),
-  /** Must be persistent, and accessible to nginx's workers. */
+  /** The directory of Idunn's links for nginx. It must be persistent, and accessible to nginx's workers. */
   links: path.default('/var/lib/idunn-nginx'),
   /** A loopback port. If it is below 1024, no other user can bind it and impersonate nginx. */
   status_port: port.default(981),

@@ -26,7 +26,7 @@ export const offsiteTable = z
     exclude: z.array(target).max(10_000).default([]),
   })
   .refine(hasOneCredential, ONE_CREDENTIAL)
-  // No release accepted an ambiguous schedule here, and no plan would show its warning.
+  // An ambiguous schedule is an error here. No earlier release accepted one, and no plan would show a warning.
   .superRefine(({ schedule: cron, time_zone: zone }, context) => {
     for (const warning of scheduleWarnings({ cron, timeZone: zone })) context.addIssue(warning.replace(/\.$/, ''));
   });

@@ -7,7 +7,7 @@ const ENCRYPTED_OR_LOCAL = /^(?:https:|http:\/\/(?:localhost|\[::1\]|127(?:\.\d+
 /** The `[telemetry]` of fleet.toml. */
 export const telemetryTable = z
   .strictObject({
-    /** Prometheus cannot scrape a Unix socket. */
+    /** The TCP address for metrics, because Prometheus cannot scrape a Unix socket. */
     metrics_listen: z
       .strictObject({
         host: z

@@ -3,9 +3,9 @@ import type { SourceFacts } from './source-facts.ts';
 
 /** A plan with this has no steps and no runners: its artifacts and its recipe come from a package. */
 export interface PackageContract {
-  /** As the binding writes it, such as `registry.example.org/acme/web`. */
+  /** The repository, as the binding writes it, such as `registry.example.org/acme/web`. */
   readonly repository: string;
-  /** Over the exact bytes of the package's manifest. */
+  /** The digest of the exact bytes of the package's manifest. */
   readonly digest: Digest;
   /** The build that sealing must produce. */
   readonly build: Digest;

@@ -1,3 +1,5 @@
+// The types of a plan: a recipe and a binding, compiled for one commit.
+
 import type { Digest, ToolName } from '@idunn/kernel';
 import type {
   ArtifactSpec,

@@ -36,7 +36,10 @@ export interface ImageProgram {
   readonly image: string | { readonly artifact: string };
   /** In place of the image's own entrypoint and command. Empty for a task, whose arguments are its whole command. */
   readonly entrypoint?: readonly string[];
-  /** For the pull. `machine` stands for the logins of the daemon's user. Without any, the pull is anonymous. */
+  /**
+   * The login for pulling the image. `machine` stands for the logins of the daemon's user. Without any, the pull is
+   * anonymous.
+   */
   readonly login?: { readonly user: string; readonly secret: SecretGrant } | 'machine';
 }
 

@@ -40,7 +40,7 @@ export interface SealedRelease {
   readonly target: string;
   /** Digest of this record without `release`; names the release directory. */
   readonly release: Digest;
-  /** Source, recipe, inputs, steps and artifacts; the same in every fleet. */
+  /** The digest of source, recipe, inputs, steps and artifacts. It is the same in every fleet. */
   readonly build: Digest;
   readonly plan: Digest;
   readonly bindingDigest: Digest;

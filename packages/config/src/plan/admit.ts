@@ -1,3 +1,5 @@
+// Checks that the binding grants everything that the recipe requests (I11).
+
 import { slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';

@@ -49,7 +49,7 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
   ];
 }
 
-/** I11: a block device would expose every file on it to a step or a container. */
+/** Refuses a block device, which would expose every file on it to a step or a container (I11). */
 export function checkDevices(
   { binding: { runner, workload }, document }: BindingDocument,
   host: HostFacts,

@@ -62,7 +62,10 @@ function prebuiltIn(earlier: AnyPlan | null, plan: AnyPlan): readonly PrebuiltAr
   return earlier !== null && subjectOf(earlier) === subjectOf(plan) ? (earlier.prebuilt?.artifacts ?? []) : [];
 }
 
-/** A sealed interpreter stays a pinned input, and an image's archive comes with its layers. */
+/**
+ * The artifacts that a request must supply. A sealed interpreter stays a pinned input, and an image's archive comes
+ * with its layers.
+ */
 export const toBring = (plan: AnyPlan): readonly ArtifactSpec[] =>
   plan.artifacts.filter((spec) => spec.from === undefined && spec !== layersArtifact(plan));
 
@@ -79,7 +82,7 @@ export function whyIncomplete(plan: AnyPlan): Refusal | null {
   return refusal('prebuilt-missing', reason, { remedy });
 }
 
-/** The build that a plan must come to, by a promotion or by its authorization. */
+/** The build that sealing must produce, if a promotion or an authorization names one. */
 export const namedBuild = ({ promoted, source }: Pick<AnyPlan, 'promoted' | 'source'>): Digest | null =>
   promoted?.build ?? source.authorization?.build ?? null;
 

@@ -1,3 +1,5 @@
+// Compiles a recipe, a binding and the facts about a machine into a plan.
+
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { givenVariables } from '../binding/environment.ts';
 import { isClusterBinding } from '../binding/in-cluster.ts';
@@ -223,7 +225,7 @@ function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
 function withoutWorkers(asked: RecipeDocument, { workload }: Binding): RecipeDocument {
   if (workload.workers !== false) return asked;
   const { service: own } = asked.recipe;
-  // With any value of this variable, Rails runs its jobs inside the web server.
+  // Drop SOLID_QUEUE_IN_PUMA, because with any value of it Rails runs its jobs inside the web server.
   const required = own?.required_environment.filter((name) => name !== 'SOLID_QUEUE_IN_PUMA') ?? [];
   const service = own && { ...own, required_environment: required };
   return { ...asked, recipe: { ...asked.recipe, service, process: undefined, job: undefined } };

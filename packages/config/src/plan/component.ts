@@ -1,4 +1,5 @@
-// I11 for WebAssembly. A component can do what the options of wasmtime allow, and the recipe writes those options.
+// Checks a WebAssembly component against the binding's grants (I11). A component can do what the options of wasmtime
+// allow, and the recipe writes those options.
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';

@@ -99,7 +99,7 @@ export function hasSlot(launch: Plan['launch'], slot: string): boolean {
 const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefined =>
   graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
 
-/** Fills all dependency slots except credentials. A value that refers to an unmet optional dependency becomes empty. */
+/** Fills all dependency slots except credentials. A value that names an unmet optional dependency becomes empty. */
 function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach): LaunchValue {
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {

@@ -8,7 +8,10 @@ export interface PlanChange {
   readonly after: string | null;
 }
 
-/** The binding's digest changes with any of its settings, so it is reported only if nothing else differs. */
+/**
+ * Lists what differs between two plans. The binding's digest changes with any of its settings, so it is reported only
+ * if nothing else differs.
+ */
 export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChange[] {
   const hidden = new Set(
     [before, after].flatMap(({ launch }) => (launch?.secrets ?? []).flatMap(({ variables = [] }) => variables)),

@@ -1,3 +1,5 @@
+// Keeps a service's current domains and password when it is rolled back to an older plan.
+
 import { type Digest, digestJson } from '@idunn/kernel';
 import { isAlwaysGiven, slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -14,7 +16,7 @@ export const HOST_VARIABLES: Readonly<Record<'hosts' | 'origins' | 'url' | 'host
   hosts: /(?:ALLOWED|TRUSTED)_(?:HOSTS?|DOMAINS)$/,
   origins: /CSRF_TRUSTED_ORIGINS$/,
   url: /(?:^|_)(?:URL|SITE_ROOT|ORIGIN)$/,
-  /** Not every `*_DOMAIN`: one for mail or for federation must stay when the site moves. */
+  /** This does not match every `*_DOMAIN`, because one for mail or federation must stay when the site moves. */
   host: /^(?:(?:DEFAULT_)?DOMAIN|PHX_HOST)$/,
 };
 

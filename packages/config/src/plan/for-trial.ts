@@ -11,7 +11,7 @@ export interface TrialChoices {
   readonly variables: Readonly<Record<string, TemplatePart | readonly TemplatePart[] | { readonly random: true }>>;
 }
 
-/** Followed by a variable's name, it names a secret that has no value. A trial makes one up. */
+/** The prefix of a secret for which a trial makes up a value. The variable's name follows it. */
 const MADE_UP = 'idunn.made-up.';
 
 /**

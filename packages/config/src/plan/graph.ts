@@ -118,7 +118,7 @@ function credentialOf(fleet: Fleet, binding: Binding, { capability, provider }: 
       : owner?.credential?.find((one) => one.capability === capability && one.targets.includes(binding.target))?.secret;
   const [secret] = owner?.node !== binding.node || name === undefined ? [] : compileSecrets(owner, {}, [name]);
   if (secret === undefined || provider === null) return secret ?? null;
-  // The dependent may have a secret of the same name.
+  // Prefix the provider's name, because the dependent may have a secret of the same name.
   const own = `${provider}.${secret.name}`.slice(0, 100);
   return { ...secret, name: own, ...('storedFor' in secret ? { storedAs: secret.name } : {}) };
 }

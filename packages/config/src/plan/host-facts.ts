@@ -1,3 +1,5 @@
+// The questions that planning asks about a machine, and the types of the answers.
+
 import { dirname } from 'node:path';
 import type { Digest, Evidence, Refusal } from '@idunn/kernel';
 import type { Untrusted } from '@idunn/kernel/ownership';
@@ -27,7 +29,7 @@ export interface HostQuestions {
   readonly devices?: readonly string[];
   /** The directory whose file system must have the free space that a recipe requests. */
   readonly disk?: string;
-  /** Logins. */
+  /** The login names whose uids are needed. */
   readonly users: readonly string[];
   /**
    * Users and groups by name. The users include those of every target's workload and the repository readers, because no

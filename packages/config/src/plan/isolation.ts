@@ -53,7 +53,7 @@ export function checkIsolation(fleet: Fleet, { binding: bound, recipe: asked }: 
   return [...faultsOf(bound, ofBinding), ...faultsOf(asked, ofRecipe)];
 }
 
-/** A caller of a shared port chooses the service by its domain or path. */
+/** Whether a service shares its port. A caller could then reach another service there by its domain or path. */
 function sharesPort({ bindings }: Fleet, name: string): boolean {
   const route = bindings.get(name)?.binding.route;
   if (route === undefined) return false;

@@ -1,3 +1,5 @@
+// Compiles how a service is launched: its program, arguments, variables and endpoint.
+
 import { givenVariables } from '../binding/environment.ts';
 import type { Binding } from '../binding/schema.ts';
 import { partsOf, type TemplatePart } from '../document/slots.ts';

@@ -1,3 +1,5 @@
+// Checks a binding's links to other services, and adds them to the plan.
+
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
@@ -12,7 +14,10 @@ import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
 import { traitsOf } from '../traits.ts';
 import { type Documents, hasSlot } from './dependency-slots.ts';
 
-/** A link asks for no schema, so every release of its service meets it. A service cannot wait for itself. */
+/**
+ * Turns a binding's links into dependencies. A link asks for no schema, so every release of its service meets it. A
+ * service cannot wait for itself.
+ */
 export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
   Object.entries(link).map(([name, { service, port, wait = true }]) => ({
     kind: wait && service !== target ? 'bootstrap' : 'optional',

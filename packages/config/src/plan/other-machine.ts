@@ -1,3 +1,5 @@
+// Finds what a binding or a plan asks for that a machine with an agent cannot do.
+
 import { SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';

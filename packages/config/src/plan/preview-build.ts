@@ -13,7 +13,7 @@ import { compileNetwork } from './runners.ts';
 const MIRROR =
   /^(?:\w*(?:npm|bun|yarn)\w*_registry\w*|(?:pip|uv)_\w*index\w*|goproxy|bundle_mirror\w+|conda_\w+_alias)$/i;
 const PROXY = /^(?:https?|no)_proxy$/i;
-/** For a runner that had no limits. Bun and Yarn open about fifty connections. */
+/** A preview's network limits if its runner had none. Bun and Yarn open about fifty connections. */
 const OPEN = { name: 'preview', connections: 256, maxBytes: 16 * 1_024 ** 3 };
 const NO_LIMITS = { memoryBytes: null, processes: null, cpuMillis: null };
 

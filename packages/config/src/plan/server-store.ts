@@ -1,3 +1,5 @@
+// Checks and compiles a store that lies in a database server.
+
 import { SERVERS } from '@idunn/kernel';
 import { type BoundVariable, givenVariables, slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';

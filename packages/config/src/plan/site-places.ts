@@ -9,7 +9,7 @@ import { rootFolders } from '../roots/folders.ts';
 
 type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
 
-/** An agent lets no binding name a path among its releases. */
+/** The default place of static sites on an agent, which lets no binding name a path among its releases. */
 const SITES_OF_AGENT = '/var/lib/idunn-sites';
 
 export function defaultPlaces({ directories }: Fleet, { target, node }: Binding): SitePlaces {

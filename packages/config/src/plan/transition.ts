@@ -86,7 +86,7 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const everyRelease = asked.findIndex(({ from }) => from === undefined);
   const standing = everyRelease === -1 ? {} : { everyRelease };
   const server = serverStoreOf(binding.state);
-  // The backup is a step of the command's run.
+  // The command cannot be skipped if a backup is wanted, because the backup is taken as a step of its run.
   const maySkip =
     recipe.release_command?.skip_if_unchanged && !backsUp && (!server || SERVERS[server.kind].isComparedExactly);
   const skips = maySkip && ({ skipsIfUnchanged: true } as const);

@@ -1,3 +1,5 @@
+// Works out how long requests are held during a deployment, and how long a rehearsal may take.
+
 import type { BindingDocument } from '../binding/parse.ts';
 import { DEFAULT_HOLD_MS, DEFAULT_HOLD_REQUESTS, LONGEST_CONTRACT_HOLD_MS } from '../binding/route.ts';
 import { DEFAULT_REHEARSAL_MS } from '../binding/schema.ts';
@@ -10,10 +12,11 @@ import { SLOW_START_HOLD_MS } from './route.ts';
  */
 export const LONG_HOLD_MS = 120_000;
 export const LONGEST_HOLD_MS = 600_000;
-/** The real pause is longer than the measured one: it includes the stop, and shares the machine with the clients. */
+/** The safety factor for a measured pause. The real one includes the stop, and shares the machine with the clients. */
 const MARGIN = 2;
 /**
- * Half of a listener's connections. At about 7 KiB each, they cost the router 56 MiB in addition to `route.hold_bytes`.
+ * The most requests held in a long pause: half of a listener's connections. At about 7 KiB each, they cost the router
+ * 56 MiB in addition to `route.hold_bytes`.
  */
 const LONG_HOLD_REQUESTS = 8_192;
 

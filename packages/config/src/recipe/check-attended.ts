@@ -41,7 +41,7 @@ function checkEndpoint(
 ): readonly ConfigFault[] {
   const faults: ConfigFault[] = [];
   if (health.kind === 'process') {
-    // F23: whatever can be asked must be asked.
+    // Only a service without a port may go without a probe (F23).
     if (service.image !== undefined && service.protocol === undefined) return [];
     return [faultAt(document, ['health', 'kind'], 'invalid-value', 'health.kind: only for an image without a port')];
   }

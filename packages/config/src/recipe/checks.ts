@@ -1,3 +1,5 @@
+// Checks the rules between the fields of one recipe, which its schema cannot express.
+
 import { isWithin, SERVER_STORE_KINDS } from '@idunn/kernel';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';

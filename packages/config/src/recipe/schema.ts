@@ -1,3 +1,5 @@
+// The schema of a recipe: the repository's file that says how a service is built and run.
+
 import { STORE_KINDS, TOOL_NAMES } from '@idunn/kernel';
 import { DEFAULTS_NAME } from '@idunn/kernel/defaults';
 import { z } from 'zod';

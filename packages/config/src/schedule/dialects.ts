@@ -72,7 +72,7 @@ function sixFields(fields: readonly string[]): Dialect | null {
   const isStepped = fields.some((field) => /(?:^|,)\d+\//.test(field));
   if (!isStepped) return null;
   const dialect = withSeconds('this is a Quartz or Spring schedule', fields, String);
-  // The two count weekdays differently, so no single expression is right.
+  // The two possible dialects count weekdays differently, so no single expression is right.
   return weekdayWarning(fields.join(' ')) === null ? dialect : { ...dialect, cron: null };
 }
 

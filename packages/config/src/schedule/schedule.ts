@@ -39,7 +39,10 @@ export function dueTime(schedule: Schedule, afterMs: number, nowMs: number): num
   return next !== null && next <= nowMs ? next : null;
 }
 
-/** Reads a time of day, such as `04:00` or `04:00 Europe/Oslo`. Without a zone it is UTC. `null` if it is none. */
+/**
+ * Reads a time of day, such as `04:00` or `04:00 Europe/Oslo`. Without a zone it is UTC. Returns `null` for any other
+ * text.
+ */
 export function dailySchedule(text: string): Schedule | null {
   const [, hour, minute, timeZone = 'UTC'] = /^([01]?\d|2[0-3]):([0-5]\d)(?: (\S+))?$/.exec(text) ?? [];
   if (hour === undefined || !isTimeZone(timeZone)) return null;

@@ -25,7 +25,8 @@ export function asServerPlan(plan: Plan, { source }: Binding): Plan {
   if (source.server === undefined || plan.health.kind !== 'attended') return plan;
   const probe = { kind: 'command', argv: [{ slot: READY_SLOT }] } as const;
   const { kind, version } = parseServer(source.server) ?? {};
-  // The loss of a database is noticed by its app. Redis would start empty without its log, or from 7 on its list.
+  // An app notices a lost database, but Redis would silently start empty without its log, or from version 7 on its
+  // manifest.
   const log = Number.parseInt(version ?? '', 10) < 7 ? 'appendonly.aof' : 'appendonlydir/appendonly.aof.manifest';
   const isAlone = kind !== undefined && SERVERS[kind].store === null;
   const state = plan.state && { ...plan.state, ...(isAlone && { essential: `server/data/${log}` }) };

@@ -8,15 +8,18 @@ export const SERVER_LOGIN = 'idunn';
 
 export interface ServerProgram {
   readonly program: string;
-  /** Fills the directory `new`. */
+  /** The commands that create the server's first files in the directory `new`. */
   readonly create: string;
-  /** Ends in `serve`, with the files in `data`. It sets the password each time, so a new one needs only a restart. */
+  /**
+   * The commands that start the server on the files in `data`, ending in `serve`. They set the password each time, so a
+   * new one needs only a restart.
+   */
   readonly start: string;
-  /** The signal on which it closes its connections and its files. */
+  /** The signal on which the server closes its connections and its files. */
   readonly stop: 'TERM' | 'INT';
-  /** Succeeds once it accepts clients. An open port does not show that while it recovers or loads. */
+  /** A command that succeeds once the server accepts clients. An open port does not show that during recovery. */
   readonly ready: string;
-  /** Lead its own client to it, for the probe and for `idunn exec`. */
+  /** The variables that connect the server's own client to it, for the probe and for `idunn exec`. */
   readonly variables: Readonly<Record<string, string | { readonly secret: string }>>;
 }
 
@@ -40,7 +43,7 @@ postgres --single -D data -c exit_on_error=on -c log_min_error_statement=panic p
 ALTER ROLE postgres PASSWORD '$PASSWORD'; ALTER ROLE ${SERVER_LOGIN} PASSWORD '$PASSWORD'
 END
 serve postgres -D data -h 127.0.0.1 -p "$PORT" -c unix_socket_directories= -c log_checkpoints=off`,
-  // On SIGTERM it would wait for its clients.
+  // On SIGTERM PostgreSQL would wait for its clients.
   stop: 'INT',
   ready: 'pg_isready',
   variables: { PGHOST: '127.0.0.1', PGPORT: PORT, PGUSER: 'postgres', PGPASSWORD: PASSWORD },
@@ -75,7 +78,7 @@ serve ${program} --no-defaults --datadir="$PWD/data" --init-file=/dev/fd/4 --bin
 
 const likeRedis = (name: string): ServerProgram => ({
   program: `${name}-server`,
-  // With `appendonly` it ignores `dump.rdb`. It does load a snapshot under the name of a log, and goes on from there.
+  // With `appendonly`, Redis ignores `dump.rdb`. But it loads a snapshot that is named like its log, and appends to it.
   create: `mkdir new\n[ ! -e ${SERVER_SNAPSHOT} ] || ln ${SERVER_SNAPSHOT} new/appendonly.aof`,
   // A queue must lose no job: each write is on the disk before its answer, and a full server refuses writes.
   start: `rm -f ${SERVER_SNAPSHOT}
@@ -93,7 +96,7 @@ const mysql: ServerProgram = {
   create: 'rm -rf done\nmysqld --no-defaults --initialize-insecure --datadir="$PWD/new"',
 };
 
-/** Unlike MySQL, it runs no events unless it is told to. */
+/** Unlike MySQL, MariaDB runs no scheduled events unless it is told to. */
 const MARIADB_OPTIONS = '--key-buffer-size=8M --aria-pagecache-buffer-size=16M --event-scheduler=ON';
 
 const mariadb: ServerProgram = {

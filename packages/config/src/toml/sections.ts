@@ -1,4 +1,4 @@
-// A TOML file as a list of tables, which gives the same text back. Edits therefore keep a person's lines and comments.
+// Splits a TOML file into tables that join back into the same text. So edits keep a person's lines and comments.
 import { parse } from 'smol-toml';
 import type { AST } from 'toml-eslint-parser';
 import { inline, keyOf } from './format.ts';
@@ -14,7 +14,9 @@ export interface TomlEntry {
 }
 
 export interface TomlSection {
-  /** Empty for the top. An element of an array is named by its id, as in `state.store#db`. */
+  /**
+   * The table's name, or empty for the top level. An element of an array is named by its id, as in `state.store#db`.
+   */
   readonly name: string;
   readonly lead: string;
   readonly header: string;

@@ -1,3 +1,5 @@
+// Generates the values of the secrets that a binding marks with `generate`.
+
 import { createHmac, randomInt } from 'node:crypto';
 import { type GeneratedForm, generatedFormOf, type SecretGrant } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';

@@ -42,7 +42,7 @@ export interface BackgroundOptions {
 interface WorkOptions {
   /** Where this work writes, besides the usual places of its kind. */
   readonly directories?: readonly string[];
-  /** Hears how long the work waits. */
+  /** Receives reports of how long the work has waited. */
   readonly progress?: ReleaseProgress | undefined;
 }
 
@@ -86,7 +86,7 @@ export function createBackground(options: BackgroundOptions): InBackground {
   };
 }
 
-/** Work that has mostly waited may have met the latest end of its time limit, or a limit of its own. */
+/** Adds the waiting time to the refusal of work that mostly waited, because that may be why it timed out. */
 function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
   if (waitedMs < Math.max(STARVED.leastMs, STARVED.share * tookMs)) return why;
   const [waited, took] = [waitedMs, tookMs].map((ms) => Math.round(ms / 1_000));
@@ -94,7 +94,7 @@ function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
   return { ...why, remedy: `${why.remedy} ${busy} If it ran out of time, try again under less load.` };
 }
 
-/** The kernel was faster than the watch. A step that met its own limit says so already. */
+/** Adds to a refusal that the kernel killed the work for lack of memory, unless the reason already mentions memory. */
 function withKill(why: Refusal, otherwise: string): Refusal {
   const isExplained = hasMark(why.reason, 'memoryLimit') || hasMark(why.reason, 'lackOfMemory');
   if (isExplained || !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;

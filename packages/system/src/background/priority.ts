@@ -1,13 +1,18 @@
+// Sets the CPU priority and the OOM score of processes, and finds their descendants.
+
 import { readlinkSync, writeFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { threadsOf } from '@idunn/kernel/helper';
 import { processIds, readStat } from '../linux/proc.ts';
 import { kernelFile } from '../memory.ts';
 
-/** The kernel kills such a process before any other. */
+/** The OOM score with which the kernel kills a process before any other. */
 export const KILLED_FIRST = 1_000;
 
-/** A process may have ended, or be another user's. The watch of memory and disk then still applies. */
+/**
+ * Runs `act`, and ignores a failure: the process may have ended, or be another user's. Memory and disk are still
+ * watched.
+ */
 export function ifAllowed<T>(act: () => T): T | null {
   try {
     return act();
@@ -17,7 +22,7 @@ export function ifAllowed<T>(act: () => T): T | null {
 }
 
 const CAP_SYS_NICE = 1n << 23n;
-/** The most `nice` that work gets if Idunn could not take it back. It leaves half of a service's weight. */
+/** The highest `nice` that work gets if Idunn may not lower it again. It leaves half of a service's CPU weight. */
 export const PERMANENT_NICE = 3;
 
 /** Raising a priority takes CAP_SYS_NICE, which does not count in a user namespace. */

@@ -1,3 +1,5 @@
+// Measures free memory and disk space, and decides when background work must stop to leave room for the services.
+
 import { statfsSync } from 'node:fs';
 import { availableMemory, figureOf, kernelFile } from '../memory.ts';
 
@@ -14,7 +16,10 @@ const RESOURCES = {
   inodes: { reserve: 2_500, share: 1 / 4, perMs: 200 },
 } as const;
 const LOOK_MS = { least: 5, most: 250 } as const;
-/** In reserves: the most that is kept from a writer that is slow to stop, and the room below which caches may go. */
+/**
+ * As multiples of a reserve: the most that is kept from a writer that is slow to stop, and the room below which caches
+ * may go.
+ */
 const RESERVES = { slowToStop: 4, tight: 16 } as const;
 
 /** One resource that work can use up. */
@@ -32,7 +37,7 @@ export interface GaugeReading extends Omit<Gauge, 'free'> {
   readonly free: number;
   readonly read: Gauge['free'];
   readonly freeAtStart: number;
-  /** Up to half a second ago. Only kept current if `isSlowToStop`. */
+  /** What was free up to half a second ago. It is kept current only if `isSlowToStop`. */
   readonly freeRecently: number;
 }
 
@@ -66,7 +71,7 @@ function reserveOf({ resource, free, freeAtStart, freeRecently, isSlowToStop }: 
   const { reserve, share } = RESOURCES[resource];
   const usual = Math.min(reserve, freeAtStart * share);
   if (!isSlowToStop || free >= freeRecently) return usual;
-  // It may write as much again before it stops.
+  // The writer may write as much again before it stops, so add its recent use to the reserve.
   return Math.min(usual + freeRecently - free, RESERVES.slowToStop * reserve, freeAtStart / 2);
 }
 
@@ -81,7 +86,7 @@ export function isTight(reading: GaugeReading): boolean {
   );
 }
 
-/** The next look comes before the fastest user could reach a reserve. */
+/** The time until the next check, which must come before the fastest writer could reach a reserve. */
 export function nextLookMs(readings: readonly GaugeReading[]): number {
   const leftMs = readings.map((one) => (one.free - reserveOf(one)) / RESOURCES[one.resource].perMs);
   return Math.max(LOOK_MS.least, Math.floor(Math.min(LOOK_MS.most, ...leftMs)));

@@ -69,7 +69,7 @@ export class WorkWatch implements BackgroundWork {
 
   async addDisk(directory: string, writer?: 'engine'): Promise<void> {
     const disk = await statfs(directory).catch(() => null);
-    // A network's disk may hang a synchronous read, and no service has its data there.
+    // Skip a network file system. It may hang a synchronous read, and no service has its data there.
     if (disk === null || unfitFileSystem(disk.type) !== null) return;
     this.#add(diskGauges(directory).map((gauge) => ({ ...gauge, isSlowToStop: writer === 'engine' })));
   }

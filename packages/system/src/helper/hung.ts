@@ -32,7 +32,7 @@ export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => (
   end: (one) => signal(one, 'SIGKILL', ownStandpoint(clock.bootId)),
 });
 
-/** Works for a hung process too, because the kernel accepts the connection. */
+/** Finds the process behind a socket. This works for a hung one too, because the kernel accepts the connection. */
 function peerAt(path: string): Promise<PeerCredentials | null> {
   const socket = connect(path);
   const asked = new Promise<PeerCredentials | null>((resolve) => {

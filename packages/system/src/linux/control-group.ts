@@ -1,3 +1,5 @@
+// Creates, watches, kills and removes Linux control groups.
+
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, watch, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { absent, type Evidence, isErrno, messageOf, seen, type Timers, unknown } from '@idunn/kernel';

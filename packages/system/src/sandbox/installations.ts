@@ -10,7 +10,9 @@ const SETTINGS = '/etc/{os-release,debian_version,fonts,java-*,maven/{m2.conf,lo
 const CERTIFICATES = ['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'REQUESTS_CA_BUNDLE', 'PIP_CERT'];
 /** A directory with one of these holds only a language: Go, a JDK, or a version manager such as pyenv. */
 const MARKS = ['go.env', 'lib/jvm.cfg', 'shims'];
-/** Any other parent of a `bin` may be somebody's home. */
+/**
+ * The parts of an installation that are shown. The whole parent of a `bin` is not, because it may be somebody's home.
+ */
 const PARTS = ['bin', 'lib', 'lib64', 'libexec', 'include', 'pyvenv.cfg'];
 
 /**

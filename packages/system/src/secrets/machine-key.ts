@@ -5,7 +5,7 @@ import { readSecretFile } from '@idunn/kernel/ownership';
 
 const KEY_BYTES = 32;
 
-/** Newest first. There are several only during a rotation. */
+/** The keys that encrypt stored secrets, newest first. There are several only during a rotation. */
 export type MachineKeys = readonly Buffer[];
 
 export const freshKey = (): Buffer => randomBytes(KEY_BYTES);
@@ -37,6 +37,6 @@ export function encrypt([key]: MachineKeys, place: RecordKey, bytes: Buffer): st
   return encryptFor(key, placeOf(place), bytes);
 }
 
-/** `null` when none of the keys encrypted it for this record. */
+/** Decrypts a record's value. Returns `null` if none of the keys encrypted it for this record. */
 export const decrypt = (keys: MachineKeys, place: RecordKey, encrypted: string): Buffer | null =>
   keys.reduce<Buffer | null>((bytes, key) => bytes ?? decryptFor(key, placeOf(place), encrypted), null);

@@ -51,7 +51,7 @@ export async function changeOwnersBelow(top: Top, within: (owner: FileOwner) => 
       if (below?.status.isDirectory() === true) await shiftAll(below, depth + 1);
       const owner = within(status);
       if (isSameOwner(status, owner)) continue;
-      // Its other name may be that of a file of the system.
+      // Refuse a root-owned file with hard links, because its other name may be that of a system file.
       if (status.uid === 0 && !status.isDirectory() && status.nlink !== 1) {
         const name = String(entry).slice(directory.path.length);
         throw new Error(`${await readlink(directory.path)}${name} has ${status.nlink} links`);

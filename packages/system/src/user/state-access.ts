@@ -1,3 +1,5 @@
+// Sets the owners and modes of a service's data, so that only the user who holds the lease can write to it.
+
 import { lstatSync } from 'node:fs';
 import { chmod, opendir, stat } from 'node:fs/promises';
 import type { StateContract } from '@idunn/config';

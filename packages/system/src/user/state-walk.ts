@@ -33,7 +33,7 @@ export async function walkState(state: StateContract, enter: Visit, leave?: Visi
   await visit(await realpath(state.root), '.', 'directory');
 }
 
-/** By path below the state root. */
+/** The files and directories of a state, by their path below the state root. */
 function partsOf({ stores, lease }: StateContract): ReadonlyMap<string, StatePart> {
   const parts = new Map<string, StatePart>();
   for (const { path } of stores) {

@@ -34,7 +34,8 @@ export async function giveEntries(top: Pinned, owner: FileOwner): Promise<void> 
       entries += 1;
       if (entries > ENTRIES_LIMIT)
         throw new Error(`${await readlink(top.path)} has more than ${ENTRIES_LIMIT} entries`);
-      // A call through the thread pool costs ten times as much, and this may run while requests wait.
+      // Use synchronous calls, and yield now and then. The thread pool is ten times slower, and requests may be
+      // waiting.
       if (entries % ENTRIES_PER_TURN === 0) await nextTurn();
       const status = lstatSync(entry);
       if (status.isDirectory()) {

@@ -1,3 +1,5 @@
+// Sends a project from a folder without Git to the daemon, as a commit.
+
 import { type Answer, answered, declined } from '@idunn/client';
 import { blobIdOf, type FoundProjectFiles, isDockerfile, packSnapshot, pathsOf, projectChoices } from '@idunn/init';
 import { messageOf, systemClock } from '@idunn/kernel';

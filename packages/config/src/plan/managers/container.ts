@@ -9,12 +9,15 @@ import type { ManagerPlanning } from './planning.ts';
 /** A fixed port requires the container to have its own network. Both engines call their default one `bridge`. */
 const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
 
-/** So do the names of links, unless the program listens on a port of the machine. */
+/** A container's network. Links need one of its own too, unless the program listens on a port of the machine. */
 const networkOf = ({ service }: Recipe, { workload, link }: Binding): string =>
   workload.network ??
   (link && (service?.protocol === undefined || service.socket) ? 'bridge' : usualNetwork(service?.port));
 
-/** The grant names its service, so that a copy of the binding does not carry it to another. */
+/**
+ * Whether a container may be the machine's root. The grant names its service, so that a copy of the binding does not
+ * carry it to another.
+ */
 export const mayBeRoot = ({ target, workload }: Pick<Binding, 'target' | 'workload'>): boolean =>
   workload.container_root === 'unmapped' && workload.root_allowed_for === target;
 

@@ -1,3 +1,5 @@
+// The routes that list, show, revoke and retire builds. A tenant sees only its own.
+
 import type { ReleaseView, Requester } from '@idunn/authority';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance, FastifyRequest } from 'fastify';

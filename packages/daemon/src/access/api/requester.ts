@@ -1,3 +1,5 @@
+// Identifies who sent an API request: the operator, a tenant, a dashboard session or another member of the region.
+
 import { readFile } from 'node:fs/promises';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';

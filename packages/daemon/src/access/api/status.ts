@@ -1,3 +1,5 @@
+// Reads the status of the fleet and of its targets for the API.
+
 import { type TargetView, WHOLE_FLEET } from '@idunn/authority';
 import type { DeepReadonly, FleetAnswer, FleetStatus, Status, TargetStatus } from '@idunn/client';
 import type { Outcome } from '@idunn/kernel';

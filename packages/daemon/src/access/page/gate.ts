@@ -1,3 +1,5 @@
+// The HTTP server that browsers reach. It checks host, origin and session before it passes a request to the API.
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Login, SessionAnswer } from '@idunn/client';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';

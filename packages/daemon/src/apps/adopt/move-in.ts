@@ -1,3 +1,5 @@
+// The daemon's part of `idunn adopt`: it rehearses the adoption of a systemd unit, and backs up the unit's data.
+
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
 import type { AdoptedStore, AdoptionPlan, AdoptionRehearsal } from '@idunn/client';

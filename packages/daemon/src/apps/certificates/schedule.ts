@@ -1,3 +1,5 @@
+// Decides when a certificate is ordered or renewed, and how long to wait after a failure.
+
 import type { ChallengeType, IssuedCertificate, NameRecord, OrderFailure } from '@idunn/drivers';
 
 const MINUTE_MS = 60_000;

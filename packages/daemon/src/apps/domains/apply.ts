@@ -1,3 +1,5 @@
+// Saves an edited binding, and deploys the live commit with it.
+
 import { askedEntry, keyOf, type Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
 import { type BindingDocument, bindTogether, parseBinding, pinnedRef, placedIn, refusedFaults } from '@idunn/config';

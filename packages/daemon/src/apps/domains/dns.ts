@@ -1,3 +1,5 @@
+// Checks whether a domain's DNS records point to the server, and says which record to create.
+
 import { Resolver } from 'node:dns/promises';
 import { isIPv6 } from 'node:net';
 import type { CertificateAnswer } from '@idunn/client';

@@ -1,3 +1,5 @@
+// Drafts the recipe and binding of a service that is added in the dashboard, and checks that its name is free.
+
 import { lstat, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,3 +1,5 @@
+// Turns the facts about a repository into a proposed recipe and binding, and lists what the user must still give.
+
 import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
 import { parseRecipe } from '@idunn/config';

@@ -1,3 +1,5 @@
+// Decides whether a removed service's data may be deleted with it.
+
 import { join } from 'node:path';
 import { fleetOn, type StateContract, serverStoreOf, traitsOf } from '@idunn/config';
 import type { Host } from '@idunn/host';

@@ -1,3 +1,5 @@
+// Backs up the fleet itself: its configuration, records and keys.
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { copyFile, mkdir, readdir, realpath, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';

@@ -1,3 +1,5 @@
+// Restores the fleet's own backup, and drops the records that no longer hold.
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// The stored result of a service's last test restore, and the rule for when the next one is due.
+
 import { basename } from 'node:path';
 import type { RecordKey, RecordKind, RecordStore } from '@idunn/kernel';
 import { backupTrial } from '@idunn/schemas';

@@ -1,3 +1,5 @@
+// Reads from the records which releases run now, as nodes of the dependency graph.
+
 import { type HomePort, inSlices, isFurther, type ServiceRelations } from '@idunn/authority';
 import { nodeOf } from '@idunn/config';
 import { admittedSecrets } from '../../apps/replicas.ts';

@@ -1,3 +1,5 @@
+// Judges the responses of a replay: whether the new version breaks a page that the old one serves.
+
 import type { ReplayedPage, ReplaySummary } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS, replayNote } from '@idunn/kernel/messages';

@@ -1,3 +1,5 @@
+// Reads what a rollback to the last good version would run into: migrations, restores, missing variables and refusals.
+
 import { type Admission, currentVersion } from '@idunn/authority';
 import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/config';
 import type { Digest, Refusal } from '@idunn/kernel';

@@ -1,3 +1,5 @@
+// Runs one step of a move, and waits for a machine that does not answer.
+
 import type { Command } from '@idunn/authority';
 import type { RefusalAnswer } from '@idunn/client';
 import { stageAt } from '@idunn/client/steps';

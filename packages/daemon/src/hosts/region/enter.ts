@@ -1,3 +1,5 @@
+// Creates or joins a region, and makes the codes with which other machines join.
+
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';

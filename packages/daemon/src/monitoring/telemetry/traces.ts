@@ -21,7 +21,7 @@ const GOOD_OUTCOMES = ['admitted', 'restored', 'unchanged', 'done', 'cancelled']
 const AFTERWARDS = ['draining', 'complete'];
 
 export interface Traces {
-  /** `at`: the time of its outcome. */
+  /** Records the trace of an ended transaction. `at` is the time of its outcome. */
   record(ended: TransactionView, at: string): void;
   stop(): Promise<void>;
 }

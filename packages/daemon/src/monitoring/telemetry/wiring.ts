@@ -9,7 +9,7 @@ import { type MetricSources, type Metrics, metricsOf } from './metrics.ts';
 import type { Traces } from './traces.ts';
 
 export interface Telemetry extends Metrics {
-  /** A failure here stops no deployment. The log and `idunn doctor` report it. */
+  /** Starts metrics and traces. A failure stops no deployment: the log and `idunn doctor` report it. */
   start(): Promise<void>;
   stop(): Promise<void>;
   doctor(): DoctorCheck[];

@@ -1,3 +1,5 @@
+// Judges a running service's health from its errors, its health check and its workers, one sample at a time. Pure.
+
 import type { ServingTarget } from '@idunn/authority';
 import type { TargetStatus } from '@idunn/client';
 import type { Availability } from './outage.ts';
@@ -5,9 +7,9 @@ import { crashesAfter, loopingWorker, type WorkerCrashes } from './worker-crashe
 
 const MINUTE_MS = 60_000;
 
-/** The README beside this file gives the reasons. */
+/** The thresholds of the judgement. The README beside this file gives the reasons. */
 export const RULES = {
-  /** Errors are many if they pass one of these, in any run of the newest requests. */
+  /** A service has too many errors if any run of its newest requests passes one of these two thresholds. */
   most: { errors: 5, share: 0.5 },
   some: { errors: 10, share: 0.1 },
   /** Errors that stop sooner than this open no incident. */
@@ -29,7 +31,7 @@ export interface HealthReading extends Omit<ServingTarget, 'target'> {
   readonly errors: number;
   /** What is wrong with the containers of a Compose project. It counts as a failing health check. */
   readonly trouble?: string | undefined;
-  /** Of the service and of those that it needs. */
+  /** Whether the service, or one that it needs, has a known outage. */
   readonly availability?: Availability | undefined;
   /** Why a Redis refuses writes. `null` if it takes them, and absent if that is unknown. */
   readonly refusing?: string | null | undefined;
@@ -54,7 +56,7 @@ export interface Judgement {
   } | null;
   /** Set until the health check has been good for a minute. `forMs`: the time that it was bad. */
   readonly ill: { readonly detail: string; readonly forMs: number; readonly atMs: number } | null;
-  /** `null` before the first look. */
+  /** The crashes of the service's workers, or `null` before the first sample. */
   readonly crashes: WorkerCrashes | null;
   readonly refusing: string | null;
   readonly launches?: string | undefined;
@@ -95,7 +97,7 @@ export function judge(before: Judgement, reading: HealthReading): Judgement {
 
 function judgeLook({ symptom: _last, ...before }: Judgement, reading: HealthReading): Judgement {
   const { atMs, plan, ended, errors, replicas, refusing = before.refusing } = reading;
-  // A new release does not answer for the errors of the old one.
+  // A new release is not blamed for the errors of the old one.
   const isNew = plan !== before.plan;
   const traffic = isNew
     ? []
@@ -154,11 +156,11 @@ const passes = ({ ended, errors }: Counted, rule: typeof RULES.most): boolean =>
 const inWords = ({ ended, errors }: Counted): string => `${errors} of its last ${ended} requests got a server error`;
 
 function failingAfter(before: Judgement['failing'], runs: readonly Run[], now: Counted): Judgement['failing'] {
-  // If nothing has gone well since, the errors have not stopped.
+  // If no request has succeeded since, the errors count as still going on.
   const isUnbroken = runs[0] !== undefined && runs[0].errors >= runs[0].ended;
   const lasts = (run: Run): boolean => (isUnbroken ? now.atMs : run.lastErrorMs) - run.atMs >= RULES.lastingMs;
   const many = runs.find((run) => (passes(run, RULES.most) || passes(run, RULES.some)) && lasts(run));
-  // It closes at half the share at which it opens.
+  // The incident closes at half the share of errors at which it opens.
   if (before === null || now.errors > (RULES.some.share / 2) * now.ended) {
     const found = many
       ? { detail: inWords(many), share: many.errors / many.ended, sinceMs: before?.sinceMs ?? many.atMs }

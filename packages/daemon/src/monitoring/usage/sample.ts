@@ -1,3 +1,5 @@
+// Computes a service's usage samples from two readings of the router's or the processes' counters.
+
 import type { UsageFigures } from '@idunn/client';
 import type { MachineUsage } from '@idunn/host';
 

@@ -25,7 +25,7 @@ const EVERY_MS = 10_000;
 const HURRY_MS = 1_000;
 /** Each service's processes are read once a minute. In a large fleet they take turns. */
 const PROCESSES = { everyMs: 55_000, atOnce: 32 };
-/** A service's data is measured for at most a thousandth of the time. */
+/** How often the size of a service's data is measured. Measuring takes at most a thousandth of the time. */
 const DATA = { everyMs: 300_000, restFactor: 1_000 };
 const HOUR_MS = 3_600_000;
 
@@ -41,7 +41,7 @@ export interface SamplerDeps {
   /** The services of the fleet that a plan needs. */
   readonly providersOf?: (plan: Digest) => Promise<readonly string[]>;
   readonly writeProbe?: {
-    /** `null` for a service that is no Redis or Valkey. */
+    /** A server's settings, or `null` if the service is not Redis or Valkey. */
     settingsOf(target: string): ServerSettings | null;
     writesOf(plan: Digest): Promise<Evidence<RedisWrites>>;
   };
@@ -251,7 +251,7 @@ export class Sampler {
     if (service === undefined) return;
     if (service.needs?.plan !== plan) service.needs = { plan, providers: (await providersOf?.(plan)) ?? [] };
     const settings = writeProbe?.settingsOf(target);
-    // The port of a process that is gone may be another program's, which must not get the password.
+    // Do not probe a process that is gone. Another program may have its port, and must not get the password.
     if (!writeProbe || !settings || replicas.some(({ gone }) => gone)) return;
     const writes = await writeProbe.writesOf(plan);
     if (writes.kind !== 'seen') return;

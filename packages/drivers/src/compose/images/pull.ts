@@ -1,3 +1,5 @@
+// Decides whether a service's image must be pulled, pulls it, and notes which tags Idunn has added.
+
 import { join } from 'node:path';
 import { type Digest, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';

@@ -1,3 +1,5 @@
+// Reports what a Compose project contains, and which variables, files and grants it still needs.
+
 import { dirname, join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { ProjectOrder, ProjectSurvey } from '@idunn/release';

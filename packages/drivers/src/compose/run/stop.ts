@@ -1,3 +1,5 @@
+// Stops and removes a project's containers, each after those that depend on it.
+
 import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';

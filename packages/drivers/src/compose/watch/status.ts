@@ -1,3 +1,5 @@
+// Reads a project's containers for the status: their state, their usage, and their writes outside volumes.
+
 import { type Plan, projectOf } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import type { ProjectStatus } from '@idunn/release';

@@ -1,3 +1,5 @@
+// Sends a freeze or maintenance mode to the region's bucket, and confirms that the other members have read it.
+
 import { type Requester, WHOLE_FLEET } from '@idunn/authority';
 import type { RegionConfirmed, RegionRequest, RouteMaintenance } from '@idunn/client';
 import { type Outcome, ok, type Refusal, refusal, refused, within } from '@idunn/kernel';

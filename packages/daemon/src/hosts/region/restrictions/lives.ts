@@ -1,3 +1,5 @@
+// Lists, shows and revokes builds across all members of a region.
+
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { keptManifest } from '@idunn/replication/packages';
 import type { LifeChange, ListedLife, Lives, ShownLife } from '../../../access/api/lives.ts';
