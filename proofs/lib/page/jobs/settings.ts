@@ -143,7 +143,7 @@ export const jobs: PageJobs = async ({ fleet, open, look, quick }) => {
   );
   await diary.get('/nowhere');
   await page.getByRole('link', { name: 'Clear' }).click();
-  await page.getByLabel('Show').selectOption('Requests (access log)');
+  await page.getByRole('combobox', { name: 'Show' }).selectOption('Requests (access log)');
   claims.push(claim('requests are found by status', (await search('Status', '4XX', '1 line')).includes('/nowhere')));
   await look('requests');
   await page.goto('/services/diary?tab=log&since=2001-01-01T00:00:00Z&until=2002-01-01T00:00:00Z');
